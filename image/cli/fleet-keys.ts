@@ -1,8 +1,8 @@
 /** Runs the operations of `key-operations.ts`. Each returns the lines to print. */
 import type { Input } from '../../runtime/cli/words/command.ts';
+import { sitePattern } from '../../runtime/components/fleet/declaration.ts';
 import { idOf } from '../../runtime/components/fleet/format/keys.ts';
 import { roles } from '../../runtime/components/fleet/format/roles.ts';
-import { sitePattern } from '../../runtime/config/addons/fleet.ts';
 import { hasLabels } from '../../runtime/machine/updates/source/choose-update.ts';
 import { BuildError } from '../base/build-error.ts';
 import { readReports } from '../fleet/reports/read-reports.ts';

@@ -4,7 +4,12 @@ import { existsSync, statSync } from 'node:fs';
 import { writeFileDurably } from '../../runtime/base/files/durable.ts';
 import { messageOf } from '../../runtime/base/message-of.ts';
 import type { Input } from '../../runtime/cli/words/command.ts';
-import { formatLabels, isLabel, type Labels, parseLabels } from '../../runtime/config/addons/fleet.ts';
+import {
+  formatLabels,
+  isLabel,
+  type Labels,
+  parseLabels,
+} from '../../runtime/components/fleet/declaration.ts';
 import { nearestWord } from '../../runtime/config/did-you-mean.ts';
 import { hasLabels } from '../../runtime/machine/updates/source/choose-update.ts';
 import { BuildError } from '../base/build-error.ts';

@@ -67,7 +67,7 @@ function validateImport(file: string, target: string): string | null {
   const [from, to] = [layerOf(file), layerOf(target)];
   if (from === null) return `${file} is in no layer: add its folder to image/dev/imports.ts`;
   if (isTestCode(target) && !isTestCode(file)) return `${file} imports ${target}: only tests may import it`;
-  if (to === null || from.folder === to.folder || to.row < from.row) return null;
+  if (to === null || isDeclaration(target) || from.folder === to.folder || to.row < from.row) return null;
   if (isTestCode(file) && to.folder === 'runtime/testing') return null;
   const areBothIn = (folder: string): boolean => file.startsWith(folder) && target.startsWith(folder);
   if (isTestCode(file) && testedTogether.some(areBothIn)) return null;
@@ -80,6 +80,11 @@ function layerOf(file: string): { readonly folder: string; readonly row: number 
     if (folder !== undefined) return { folder, row };
   }
   return null;
+}
+
+/** Declarations are plain data for all layers. `runtime/components/list.test.ts` limits what they load. */
+function isDeclaration(file: string): boolean {
+  return /^runtime\/components\/(list|(.*\/)?declaration)\.ts$/.test(file);
 }
 
 export function isTestCode(file: string): boolean {
@@ -100,7 +105,8 @@ function findComponentCycles(graph: Graph): string[] {
     examples.set(from, imported);
     for (const target of targets) {
       const to = componentOf(target);
-      if (to !== undefined && to !== from) imported.set(to, `${file} imports ${target}`);
+      if (to !== undefined && to !== from && !isDeclaration(target))
+        imported.set(to, `${file} imports ${target}`);
     }
   }
   const folders = new Map([...examples].map(([from, imported]) => [from, [...imported.keys()]]));

@@ -4,7 +4,7 @@
 import { catalogue, entryOf } from '../../runtime/base/problems/catalogue.ts';
 import { formatTable } from './tables.ts';
 
-const marker = '<!-- Generated from runtime/base/problems/codes/ by `node image/dev/references.ts`. -->';
+const marker = '<!-- Generated from the catalogue of problems by `node image/dev/references.ts`. -->';
 
 export function withProblemCodes(page: string): string {
   const rows = Object.keys(catalogue)

@@ -1,6 +1,6 @@
 /** Reads the name and the settings of an addon from the command line. Throws usage errors. */
 import { readFileSync, statSync } from 'node:fs';
-import type { AddonSetting, SettingValue } from '../config/addons/description.ts';
+import type { AddonSetting, SettingValue } from '../components/declaration.ts';
 import { type AddonName, addonNames, addons, isAddonName } from '../config/addons/list.ts';
 import { splitList } from '../config/addons/schema.ts';
 import { requireText } from '../config/checked-yaml.ts';

@@ -2,7 +2,6 @@
 
 import type { Worker } from 'node:worker_threads';
 import type { AddonsAnswer } from '../admin/addons.ts';
-import type { AdminMethod } from '../admin/methods.ts';
 import type { ClusterStatus } from '../admin/protocol.ts';
 import type { AdminHandlers } from '../admin/server.ts';
 import type { Clock } from '../base/clock.ts';
@@ -20,28 +19,14 @@ import type { PageFolder } from '../kubernetes/node/connections/agent-pages.ts';
 import type { QuorumSource } from '../kubernetes/node/local-copy/quorum.ts';
 import type { RunningNode } from '../kubernetes/node/start-node.ts';
 import type { Credentials } from '../peers/trust.ts';
+import type { Declaration } from './declaration.ts';
 import type { FollowedMembers } from './nodes/members.ts';
 
 export type Server = Pick<ApiServer, 'handleAs'>;
 
-export interface Component {
-  readonly name: string;
-  /** Asked after each change of the settings. Default: always enabled. */
+export interface Component extends Omit<Declaration, 'isEnabled'> {
+  /** Missing if the component is always enabled. */
   readonly isEnabled?: (config: LiveConfig) => boolean;
-  /**
-   * Whether a witness runs it, always without `lead`. Default: only if it has no `isEnabled`, because
-   * operators and other nodes expect answers from those components.
-   */
-  readonly runsOnWitness?: boolean;
-  /**
-   * The lease that decides which node runs `lead`. Default: a lease of the component's own, which members
-   * that lack the component never take. `workloads` is for components that must run on one node together.
-   */
-  readonly lease?: 'workloads';
-  /** The administration methods that it answers. They are refused while it does not run. */
-  readonly methods?: readonly AdminMethod[];
-  /** The methods that it answers even before the API has started, which may need a quorum. */
-  readonly earlyMethods?: readonly AdminMethod[];
   readonly load: () => Promise<ComponentModule>;
 }
 

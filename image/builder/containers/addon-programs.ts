@@ -1,7 +1,8 @@
 /** The programs that addons run in pods. Each row becomes one container image. Pure. */
+
+import type { PodPrograms } from '../../../runtime/components/declaration.ts';
 import { addonNeeds } from '../../../runtime/components/needs.ts';
 import type { AddonName } from '../../../runtime/config/addons/list.ts';
-import type { PodPrograms } from '../../../runtime/config/addons/needs.ts';
 
 export interface AddonPrograms extends PodPrograms {
   readonly addon: AddonName;

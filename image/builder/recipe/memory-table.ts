@@ -2,8 +2,9 @@
  * The memory that the parts of a machine need, in MiB, without cache that the kernel can reclaim. `trivet
  * recipe check` adds them up, and docs/requirements.md shows them. docs/measured.md has the measurements.
  */
+
+import type { MemoryNeed } from '../../../runtime/components/declaration.ts';
 import { addonNeeds } from '../../../runtime/components/needs.ts';
-import type { MemoryNeed } from '../../../runtime/config/addons/needs.ts';
 
 export const systemNeeds = {
   kernel: { mebibytes: 55, remark: 'what firmware and kernel take before `MemTotal`' },

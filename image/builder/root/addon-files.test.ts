@@ -15,6 +15,6 @@ t.test('placeAddonFiles starts only the wanted units, and keeps scripts executab
 t.test('selectAddonPrograms names the addon whose program is missing', async (t) => {
   t.throws(() => selectAddonPrograms([]), {
     code: 'packages',
-    message: /ingress\/needs.ts: .* \/usr\/sbin\/haproxy/,
+    message: /ingress\/declaration.ts: .* \/usr\/sbin\/haproxy/,
   });
 });

@@ -40,7 +40,7 @@ export function selectAddonPrograms(available: readonly string[]): readonly stri
     if (missing === undefined) return files;
     throw new BuildError(
       'packages',
-      `runtime/components/${addon}/needs.ts: none of the base packages has /${missing}; it was renamed or moved to another package.`,
+      `runtime/components/${addon}/declaration.ts: none of the base packages has /${missing}; it was renamed or moved to another package.`,
     );
   });
 }

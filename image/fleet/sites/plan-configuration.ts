@@ -1,6 +1,7 @@
 /** Merges the folders that apply to one site, and describes the changes. Pure. */
 
 import { isDeepStrictEqual } from 'node:util';
+import { formatLabels } from '../../../runtime/components/fleet/declaration.ts';
 import type { Configuration } from '../../../runtime/components/fleet/format/orders.ts';
 import { describeInvalidRules } from '../../../runtime/components/manifests/generated/declarations.ts';
 import { formatList } from '../../../runtime/components/manifests/parse/list-manifests.ts';
@@ -9,7 +10,6 @@ import type {
   ParsedManifest,
 } from '../../../runtime/components/manifests/parse/parse-manifests.ts';
 import { readRules } from '../../../runtime/components/manifests/trial/read-rules.ts';
-import { formatLabels } from '../../../runtime/config/addons/fleet.ts';
 import type { Settings } from '../../../runtime/config/cluster-settings.ts';
 import { BuildError } from '../../base/build-error.ts';
 import type { SiteEntry } from './fleet-directory.ts';

@@ -1,6 +1,11 @@
 /** Reads new sites from a table (CSV). Messages quote no cell, because a column may hold secrets. Pure. */
 
-import { isLabel, type Labels, labelRule, parseLabels } from '../../../runtime/config/addons/fleet.ts';
+import {
+  isLabel,
+  type Labels,
+  labelRule,
+  parseLabels,
+} from '../../../runtime/components/fleet/declaration.ts';
 import { dnsLabelSchema } from '../../../runtime/config/schema.ts';
 import { BuildError } from '../../base/build-error.ts';
 import { readYesOrNo } from '../../media/flash/machine-values.ts';

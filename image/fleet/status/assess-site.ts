@@ -1,9 +1,9 @@
 /** Decides the state of a site from its report. Pure. */
 import { compareVersions } from '../../../runtime/base/version-order.ts';
 import { duration } from '../../../runtime/components/dashboard/page/format.ts';
+import type { Labels } from '../../../runtime/components/fleet/declaration.ts';
 import { originOf } from '../../../runtime/components/fleet/format/orders.ts';
 import type { Report } from '../../../runtime/components/fleet/format/report.ts';
-import type { Labels } from '../../../runtime/config/addons/fleet.ts';
 import { maxSkewMilliseconds, type Reading } from '../reports/read-reports.ts';
 
 /** In the order in which sites are shown. */

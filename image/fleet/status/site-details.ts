@@ -1,7 +1,7 @@
 /** Describes one site, for `trivet fleet show` and for the page. The texts are not escaped yet. Pure. */
 import { bytes, duration } from '../../../runtime/components/dashboard/page/format.ts';
+import { formatLabels } from '../../../runtime/components/fleet/declaration.ts';
 import type { Report } from '../../../runtime/components/fleet/format/report.ts';
-import { formatLabels } from '../../../runtime/config/addons/fleet.ts';
 import { describeTrial, type SiteStatus, trialOf } from './assess-site.ts';
 
 type Detail = readonly [term: string, lines: readonly string[]];

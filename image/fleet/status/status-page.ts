@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { count, duration, facts } from '../../../runtime/components/dashboard/page/format.ts';
 import { iconPaths } from '../../../runtime/components/dashboard/page/parts/icon-paths.ts';
-import { formatLabels } from '../../../runtime/config/addons/fleet.ts';
+import { formatLabels } from '../../../runtime/components/fleet/declaration.ts';
 import { checkout } from '../../base/checkout.ts';
 import { needsAttention, type SiteStatus } from './assess-site.ts';
 import { describeCounts, type FleetStatus } from './fleet-status.ts';

@@ -1,11 +1,11 @@
 /** A site of three simulated machines. The real planner updates them, and the real code seals the report. */
 import { problemOf } from '../../../runtime/base/problems/problem.ts';
+import type { Labels } from '../../../runtime/components/fleet/declaration.ts';
 import type { Report } from '../../../runtime/components/fleet/format/report.ts';
 import { healthyReport, makeSite } from '../../../runtime/components/fleet/testing/reports.ts';
 import type { SystemFacts } from '../../../runtime/components/nodes/system-facts.ts';
 import { planRollout } from '../../../runtime/components/rollout/plan-rollout.ts';
 import { firstState } from '../../../runtime/components/rollout/state.ts';
-import type { Labels } from '../../../runtime/config/addons/fleet.ts';
 import type { ChannelIndex } from '../../../runtime/machine/updates/source/channel-index.ts';
 
 export const firstSystem: SystemFacts = {

@@ -1,6 +1,6 @@
 /** Passes administration requests to the Kubernetes API or to the component that answers them. */
 import { type AdminCall, AdminRefusal, dispatch } from '../../admin/server.ts';
-import { components } from '../../components/list.ts';
+import { components } from '../../components/runner/components.ts';
 import type { ContainerCheck } from '../../machine/updates/health.ts';
 import { answerAuditLog } from './audit/read-audit.ts';
 import type { NodeComponents } from './node-components.ts';

@@ -6,11 +6,11 @@
 import { realClock } from '../../base/clock.ts';
 import { reportedBy } from '../../base/problems/problem.ts';
 import type { NodeServices, Server } from '../../components/component.ts';
-import { components } from '../../components/list.ts';
 import { reservedPortsOf } from '../../components/needs.ts';
 import { Collector } from '../../components/problems/collector.ts';
 import { problemSources } from '../../components/problems/sources.ts';
 import { ComponentRunner } from '../../components/runner/component-runner.ts';
+import { components } from '../../components/runner/components.ts';
 import type { Member } from '../../kubernetes/controllers/nodes/watch-nodes.ts';
 import type { RunningNode } from '../../kubernetes/node/start-node.ts';
 import { migrations } from '../../migrations/component.ts';

@@ -21,7 +21,7 @@ async function* loadersFor(config: LiveConfig): AsyncGenerator<() => Promise<unk
   yield () => import('../../kubernetes/apiserver/http/listener.ts');
   yield () => import('./service.ts');
   yield () => import('./node-components.ts');
-  const { components } = await import('../../components/list.ts');
+  const { components } = await import('../../components/runner/components.ts');
   const { isEnabledBy } = await import('../../components/runner/supervisor.ts');
   for (const component of components)
     if (isEnabledBy(config, component)) yield async () => (await component.load()).preload?.(config);

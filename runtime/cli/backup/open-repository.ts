@@ -8,7 +8,11 @@ import { messageOf } from '../../base/message-of.ts';
 import { openAsOperator } from '../../cluster/backup/operator-copies.ts';
 import { type Repository, repositorySchema } from '../../cluster/backup/repository.ts';
 import { operatorDirectory, readOperatorKey } from '../../cluster/operator/operator-key.ts';
-import { normaliseRepository, parseDisk, validateRepository } from '../../config/addons/backup.ts';
+import {
+  normaliseRepository,
+  parseDisk,
+  validateRepository,
+} from '../../components/backup/addon/declaration.ts';
 import { readAwsProfile } from '../aws-profile.ts';
 import { localClusterOf, remoteOf } from '../commands/reach-node.ts';
 import type { Input } from '../words/command.ts';

@@ -1,6 +1,6 @@
 /** The command of the addon `remote-access`. */
 import { usualOpenMinutes } from '../../admin/remote-access.ts';
-import { remoteAccess } from '../../config/addons/remote-access.ts';
+import { remoteAccess } from '../../components/remote-access/declaration.ts';
 import type { Command, Option } from '../words/command.ts';
 import { flagOf, onlyFor } from '../words/operations.ts';
 import { agentOf, nodeOptions } from './reach-node.ts';

@@ -4,9 +4,9 @@ import { type AgentAddress, askAgent } from '../../admin/client.ts';
 import { maxOpenMinutes, type RemoteAccessStatus } from '../../admin/remote-access.ts';
 import { textOfLines } from '../../base/terminal-output.ts';
 import { KnownClusters } from '../../cluster/operator/known-clusters.ts';
+import { accountPattern, accountRule } from '../../components/remote-access/declaration.ts';
 import { listenerNameOfCluster } from '../../components/remote-access/listeners.ts';
 import { formatServerConfig, formatSiteKeys } from '../../components/remote-access/relay-config.ts';
-import { accountPattern, accountRule } from '../../config/addons/remote-access.ts';
 import type { Input } from '../words/command.ts';
 import { CommandError, usageError } from '../words/command-error.ts';
 

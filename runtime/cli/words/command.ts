@@ -3,7 +3,7 @@
  * command reference all use the same description.
  */
 
-import type { AddonDescription } from '../../config/addons/description.ts';
+import type { Addon } from '../../components/declaration.ts';
 import { CommandError } from './command-error.ts';
 import type { Group } from './groups.ts';
 
@@ -25,7 +25,7 @@ export interface Command {
   readonly internalOperations?: Readonly<Record<string, string>>;
   readonly internalOptions?: readonly Option[];
   /** The keys that `--set` takes, for each operation. */
-  readonly settings?: Readonly<Record<string, AddonDescription['settings']>>;
+  readonly settings?: Readonly<Record<string, Addon['settings']>>;
   /** Whole command lines. */
   readonly examples: readonly string[];
   /**

@@ -2,7 +2,6 @@
 
 import path from 'node:path';
 import { within } from '../../base/within.ts';
-import { secretNameIn, urlSettings } from '../../config/addons/alerts.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
@@ -10,6 +9,7 @@ import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import { CopyFiles } from '../../kubernetes/node/local-copy/copy-files.ts';
 import type { ComponentContext } from '../component.ts';
 import { type Alert, alertsRecord, parseAlerts } from './alert.ts';
+import { secretNameIn, urlSettings } from './declaration.ts';
 import type { StoredAlerts } from './notifier.ts';
 
 const limitMilliseconds = 5_000;

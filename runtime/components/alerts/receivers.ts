@@ -1,7 +1,7 @@
 /** Finds the receivers in the settings and in the Secrets that they name. Pure. */
 import { hash } from 'node:crypto';
-import { secretNameIn, type UrlSetting, urlSettings, validateUrl } from '../../config/addons/alerts.ts';
 import type { AlertSettings } from './alert.ts';
+import { secretNameIn, type UrlSetting, urlSettings, validateUrl } from './declaration.ts';
 
 export interface Receiver {
   readonly kind: UrlSetting;

@@ -4,7 +4,6 @@
 import { readTextIfPresent } from '../../base/files/durable.ts';
 import { problemIf, thisNode } from '../../base/problems/problem.ts';
 import { isFirstFailure, repeat } from '../../base/repeat.ts';
-import { portNumberOf } from '../../config/addons/needs.ts';
 import type { LiveConfig } from '../../config/live-config.ts';
 import {
   firewallFiles,
@@ -12,6 +11,7 @@ import {
   saveNeeds,
 } from '../../machine/install/firewall/firewall-files.ts';
 import type { AddonRights, ComponentContext, RunningComponent } from '../component.ts';
+import { portNumberOf } from '../declaration.ts';
 import { addonPorts, isAddonEnabled } from '../needs.ts';
 
 /** It sends no requests to the API. */

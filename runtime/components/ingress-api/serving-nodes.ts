@@ -1,9 +1,7 @@
-/** Tells on which nodes and ports the ingress listens. Pure. */
+/** Tells on which nodes the ingress listens. Pure. */
 
 import { servingAnnotation } from '../../base/cluster-network.ts';
 import type { Node } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
-
-export const standardPorts: Readonly<Record<'http' | 'https', number>> = { http: 80, https: 443 };
 
 export { servingAnnotation };
 

@@ -2,7 +2,7 @@
 
 import type { Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { isFinal } from '../../kubernetes/node/plan/phase.ts';
-import { standardPorts } from '../ingress-api/serving-nodes.ts';
+import { standardPorts } from './declaration.ts';
 import type { ProxyLoad } from './haproxy/control.ts';
 import type { Outcome } from './haproxy/proxy.ts';
 import type { Scheme } from './routes/route.ts';

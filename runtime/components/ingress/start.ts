@@ -10,10 +10,9 @@ import { gauge } from '../../kubernetes/apiserver/metrics/metric-page.ts';
 import { installPaths } from '../../machine/install/paths.ts';
 import { explainTakers, followPortTakers } from '../addons/port-takers.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
-import { standardPorts } from '../ingress-api/serving-nodes.ts';
+import { ingress, standardPorts } from './declaration.ts';
 import type { ProxyLoad } from './haproxy/control.ts';
 import { Haproxy } from './haproxy/proxy.ts';
-import { needs } from './needs.ts';
 import { type RunningIngress, runIngress } from './run-ingress.ts';
 
 export { rights } from './rights.ts';
@@ -30,7 +29,7 @@ export async function start(context: ComponentContext): Promise<RunningComponent
   if (node === null)
     return { details: () => [`This node serves no routes, because it runs no containers: ${problem()}`] };
   const proxy = new Haproxy({
-    program: existsSync(installedProgram) ? installedProgram : `/${needs.programs.haproxy[0]}`,
+    program: existsSync(installedProgram) ? installedProgram : `/${ingress.programs.haproxy[0]}`,
     selfSigned: () => selfSigned(context),
     directory: path.join(path.dirname(context.config().containers.request), 'ingress'),
     addresses: existsSync('/proc/net/if_inet6') ? ['0.0.0.0', '::'] : ['0.0.0.0'],

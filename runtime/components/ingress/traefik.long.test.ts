@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import t, { type Test } from 'tap';
 import { until } from '../../testing/until.ts';
 import { className } from '../ingress-api/classes.ts';
-import { standardPorts } from '../ingress-api/serving-nodes.ts';
+import { standardPorts } from './declaration.ts';
 import { openApplication, visit } from './testing/http.ts';
 import { gatewayClass, objectOf, serviceOf, withMetadata } from './testing/objects.ts';
 import { openApi } from './testing/open-api.ts';

@@ -4,23 +4,23 @@ import path from 'node:path';
 import type { RemoteAccessStatus } from '../../admin/remote-access.ts';
 import { existsSync } from '../../base/host/files.ts';
 import { type Problem, problemIf } from '../../base/problems/problem.ts';
-import { fleetSiteOf } from '../../config/addons/fleet.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import { parseEndpoint } from '../../peers/address-book.ts';
 import { localEndpoint } from '../../peers/endpoint.ts';
 import { fingerprintOf } from '../../peers/trust.ts';
 import type { ComponentContext } from '../component.ts';
+import { fleetSiteOf } from '../fleet/declaration.ts';
+import { remoteAccess } from './declaration.ts';
 import type { Machine } from './entrance.ts';
 import { explainFailure, subject } from './explain-failure.ts';
 import { listenerNameOfCluster, listenerNameOfSite, listenersPerSite } from './listeners.ts';
-import { needs } from './needs.ts';
 import type { Opening } from './opening.ts';
 import { replaceKeyCommand } from './relay-config.ts';
 import type { SiteKey } from './site-key.ts';
 import { SshFiles } from './ssh-files.ts';
 import { Tunnel } from './tunnel.ts';
 
-const program = `/${needs.programs['openssh-client'][0]}`;
+const program = `/${remoteAccess.programs['openssh-client'][0]}`;
 
 export class Access {
   readonly #context: ComponentContext;

@@ -1,9 +1,10 @@
 /** Chooses the problems for which a version can be blamed, by the same rules as the application's trial. */
-import { manifestCodes } from '../../base/problems/codes/manifests.ts';
+
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import type { NodeServices } from '../component.ts';
 import { partOfLabel } from '../manifest-labels.ts';
+import { manifests as manifestsComponent } from '../manifests/declaration.ts';
 import { imageInventory, setIdOf } from '../manifests/inventory.ts';
 import { foreignWorkloads } from '../manifests/trial/assess-release.ts';
 import { appliedRelease } from '../manifests/trial/state.ts';
@@ -36,7 +37,8 @@ export function followCountedHealth(services: NodeServices, term: ControllerCont
     return {
       health: problems.filter(
         ({ code, subject }) =>
-          !rules?.ignore.includes(subject) && (code === 'CheckFailed' || !(code in manifestCodes)),
+          !rules?.ignore.includes(subject) &&
+          (code === 'CheckFailed' || !(code in manifestsComponent.problems)),
       ),
       foreign: foreignWorkloads(all, workloads, new Set(own)),
       trialMilliseconds: 1_000 * (rules?.trialSeconds ?? 0),

@@ -5,7 +5,7 @@ import { configSchema } from '../../config/schema.ts';
 import { jsonAnswer } from '../../kubernetes/apiserver/http/plain-answers.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
-import { components } from '../list.ts';
+import { components } from './components.ts';
 import { componentClient, RightsGuard } from './rights.ts';
 
 const base = configSchema.parse({ cluster: { name: 'test', secret: 'a'.repeat(32) } });

@@ -1,4 +1,4 @@
-/** Starts the addon `storage`. It serves the operator, and `start-volumes.ts` serves the volumes. */
+/** Starts the addon `storage`. It serves the operator, and `node/start.ts` serves the volumes. */
 
 import { isLocalNode } from '../../base/local-node.ts';
 import { problemIf } from '../../base/problems/problem.ts';
@@ -9,9 +9,9 @@ import type { ComponentContext, NodeServices, RunningComponent } from '../compon
 import { acceptCopy } from './accept.ts';
 import { storageCalls } from './calls.ts';
 import { compareCopies } from './compare.ts';
+import { clientOf, readVolumeProblems } from './node/start.ts';
 import { offerOf, writeOffer } from './offer.ts';
 import { ownClass } from './own-class.ts';
-import { clientOf, readVolumeProblems } from './start-volumes.ts';
 
 export { rights } from './rights.ts';
 

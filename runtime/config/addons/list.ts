@@ -1,41 +1,19 @@
-/** The descriptions of all addons, in the order of the help. Their code is in `runtime/components/`. */
+/** The addons among the components, by name. */
 
-import { alerts } from './alerts.ts';
-import { backup } from './backup.ts';
-import { certificates } from './certificates.ts';
-import { dashboard } from './dashboard.ts';
-import type { AddonDescription, SettingsOf } from './description.ts';
-import { fleet } from './fleet.ts';
-import { ingress } from './ingress.ts';
-import { loadBalancer } from './load-balancer.ts';
-import { monitoring } from './monitoring.ts';
-import { registry } from './registry.ts';
-import { remoteAccess } from './remote-access.ts';
-import { storage } from './storage.ts';
+import type { Addon, SettingsOf } from '../../components/declaration.ts';
+import { type DeclaredAddon, declarations } from '../../components/list.ts';
 
-const all = {
-  'load-balancer': loadBalancer,
-  ingress,
-  certificates,
-  monitoring,
-  alerts,
-  dashboard,
-  storage,
-  backup,
-  registry,
-  fleet,
-  'remote-access': remoteAccess,
-};
-
-export type AddonName = keyof typeof all;
+export type AddonName = DeclaredAddon['name'];
 /** An addon that no source of configuration names is missing. */
-export type AddonsConfig = { readonly [Name in AddonName]?: SettingsOf<(typeof all)[Name]> };
+export type AddonsConfig = { readonly [One in DeclaredAddon as One['name']]?: SettingsOf<One> };
 
-export const addons: Readonly<Record<AddonName, AddonDescription>> = all;
-export const addonNames = Object.keys(all) as readonly AddonName[];
+export const addons = Object.fromEntries(
+  declarations.filter((one) => 'settings' in one).map((one) => [one.name, one]),
+) as Readonly<Record<AddonName, Addon>>;
+export const addonNames = Object.keys(addons) as readonly AddonName[];
 
 export function isAddonName(name: string): name is AddonName {
-  return Object.hasOwn(all, name);
+  return Object.hasOwn(addons, name);
 }
 
 /** Returns the settings of an addon, or its defaults if it is not configured. */

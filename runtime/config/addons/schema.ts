@@ -1,6 +1,6 @@
 /** The section `addons` of a configuration or recipe, made from the descriptions of the addons. */
 import * as z from 'zod';
-import type { AddonDescription, AddonSetting, SettingValue } from './description.ts';
+import type { Addon, AddonSetting, SettingValue } from '../../components/declaration.ts';
 import { type AddonName, type AddonsConfig, addonNames, addons } from './list.ts';
 
 const maxTextCharacters = 16 * 1024;
@@ -38,7 +38,7 @@ export function knownSettings(name: AddonName, stored: unknown): unknown {
 }
 
 /** `NAME:` without a value, `NAME: true` and `NAME: false` are short forms. */
-function addonSchema({ summary, settings }: AddonDescription) {
+function addonSchema({ summary, settings }: Addon) {
   const fields = z.strictObject({
     enabled: z.boolean().default(true).describe('Whether the addon runs.'),
     ...Object.fromEntries(Object.entries(settings).map(([key, setting]) => [key, settingSchema(setting)])),

@@ -2,7 +2,9 @@
  * The files for the second uplink. systemd-networkd puts the link's routes into a table of their own, which
  * only the rules of `runtime/machine/uplink/` bring into use. Pure.
  */
+
 import { uplinkLabel } from '../../base/cluster-network.ts';
+import { uplinkUnit } from '../../components/uplink/declaration.ts';
 import type { SecondUplink } from './uplink-schema.ts';
 
 /** The number of the routing table, and of the link's group, by which the firewall knows the link. */
@@ -11,7 +13,7 @@ export const uplinkNumber = 7443;
 export const uplinkNetworkName = 'network/00-second-uplink.network';
 /** An image has these files only if its recipe asks for them. */
 export const uplinkPrograms = {
-  unit: '/usr/lib/systemd/system/multi-user.target.wants/trivet-uplink.service',
+  unit: uplinkUnit,
   modem: '/usr/sbin/ModemManager',
 };
 

@@ -7,7 +7,7 @@
  * - The container engine has its own unit and its own data, so it can run beside the distribution's engine.
  *   Pure.
  */
-import type { AddonUnit } from '../../config/addons/needs.ts';
+import type { AddonUnit } from '../../components/declaration.ts';
 import type { UnitName } from './packed-files.ts';
 import { installPaths } from './paths.ts';
 
@@ -132,7 +132,7 @@ function apply(text: string, [pattern, replacement]: Change, name: string): stri
   const changed = text.replace(pattern, replacement);
   if (changed === text)
     throw new Error(
-      `${name} has no ${pattern} to replace: see runtime/machine/install/own-units.ts, or the addon's needs.ts`,
+      `${name} has no ${pattern} to replace: see runtime/machine/install/own-units.ts, or the addon's declaration.ts`,
     );
   return changed;
 }

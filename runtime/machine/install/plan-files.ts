@@ -2,7 +2,7 @@
 
 import { parse, stringify } from 'yaml';
 import { probeLinks, tunnelNames } from '../../base/cluster-network.ts';
-import type { AddonUnit } from '../../config/addons/needs.ts';
+import type { AddonUnit } from '../../components/declaration.ts';
 import { mergeOver } from '../../config/checked-yaml.ts';
 import { type HostNeeds, hostUnits } from './host-units.ts';
 import { type Engine, type OwnUnit, ownAddonUnit, ownUnit } from './own-units.ts';

@@ -5,7 +5,7 @@
 
 import { existsSync, readdirSync, readlinkSync, rmdirSync, rmSync } from 'node:fs';
 import { messageOf } from '../../base/message-of.ts';
-import type { AddonUnit } from '../../config/addons/needs.ts';
+import type { AddonUnit } from '../../components/declaration.ts';
 import { removeFirewallEntries } from './firewall/update-firewall.ts';
 import { keepChoices } from './kept-choices.ts';
 import { ownMounts, removeLeftovers } from './leftovers.ts';

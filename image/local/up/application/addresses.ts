@@ -1,9 +1,9 @@
 /** Finds the ports at which an application listens, and says how this computer reaches them. Pure. */
 
 import { isInRange } from '../../../../runtime/base/ip-address.ts';
+import { standardPorts } from '../../../../runtime/components/ingress/declaration.ts';
 import type { Gateway, HttpRoute } from '../../../../runtime/components/ingress-api/gateway-api.ts';
 import { balancedAddressesOf, type Page, pagesOf } from '../../../../runtime/components/ingress-api/pages.ts';
-import { standardPorts } from '../../../../runtime/components/ingress-api/serving-nodes.ts';
 import {
   hasEnded,
   idOf,

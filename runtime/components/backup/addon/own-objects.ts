@@ -3,7 +3,6 @@
 import { randomBytes } from '../../../base/host/random.ts';
 import { defineRecord } from '../../../base/records/record.ts';
 import { type Repository, repositorySchema } from '../../../cluster/backup/repository.ts';
-import { parseDisk } from '../../../config/addons/backup.ts';
 import { addonSettings } from '../../../config/addons/list.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
@@ -11,6 +10,7 @@ import { applyConfigMap, decodeFrom, entryFor } from '../../../kubernetes/client
 import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
 import { type BackupContext, requireQuorum } from '../site.ts';
 import { locateBucket } from '../stores/locate-bucket.ts';
+import { parseDisk } from './declaration.ts';
 import { type RunRecord, recordSchema } from './plan-schedule.ts';
 
 const namespace = 'kube-system';

@@ -1,6 +1,6 @@
 import t from 'tap';
-import { validateRepository } from '../../../config/addons/backup.ts';
 import { readSchedule } from '../../../kubernetes/controllers/cron-jobs/schedule.ts';
+import { validateRepository } from './declaration.ts';
 import { currentRecord, warningsOf, whyDue } from './plan-schedule.ts';
 
 const daily = readSchedule('0 3 * * *', 'UTC');

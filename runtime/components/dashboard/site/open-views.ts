@@ -1,10 +1,10 @@
-import { fleetSiteOf } from '../../../config/addons/fleet.ts';
 import { ApiError } from '../../../kubernetes/api/status.ts';
 import type { HttpHandler } from '../../../kubernetes/apiserver/http/exchange.ts';
 import { keyOf, pathOf, resources } from '../../../kubernetes/client/object-ref.ts';
 import { serveLog } from '../../../kubernetes/node/connections/local-pods.ts';
 import type { RunningNode } from '../../../kubernetes/node/start-node.ts';
 import type { ComponentContext } from '../../component.ts';
+import { fleetSiteOf } from '../../fleet/declaration.ts';
 import { readText } from '../../site-copy/read-text.ts';
 import { nodeMetrics, podMetrics, type Rights } from '../../site-copy/rights.ts';
 import type { View } from '../serve.ts';

@@ -13,7 +13,7 @@ import {
   type KeyObject,
 } from 'node:crypto';
 import * as z from 'zod';
-import { readerPattern } from '../../../config/addons/fleet.ts';
+import { readerPattern } from '../declaration.ts';
 
 const p256Prefix = Buffer.from('3059301306072a8648ce3d020106082a8648ce3d030107034200', 'hex');
 const ed25519Prefix = Buffer.from('302e020100300506032b657004220420', 'hex');

@@ -3,9 +3,9 @@
 import type { KeyObject } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
-import { sitePattern } from '../../../config/addons/fleet.ts';
 import { publicKeyOf, publicKeySchema } from '../../../machine/updates/source/signed-document.ts';
 import { locationSchema } from '../../bucket/bucket.ts';
+import { sitePattern } from '../declaration.ts';
 import { handoverSchema } from './handover.ts';
 import { deriveReaderKey, deriveSigningKey, type ReaderKey, readerSchema } from './keys.ts';
 import { type Trust, trustSchema } from './trust.ts';

@@ -4,12 +4,12 @@
  */
 import { verify } from 'node:crypto';
 import * as z from 'zod';
-import { sitePattern } from '../../../config/addons/fleet.ts';
 import {
   publicKeySchema,
   type SignedDocument,
   signedDocumentSchema,
 } from '../../../machine/updates/source/signed-document.ts';
+import { sitePattern } from '../declaration.ts';
 import { readPreface } from './envelope.ts';
 import { readerSchema, verifyingKey } from './keys.ts';
 import { owner, roles, type Signer } from './roles.ts';

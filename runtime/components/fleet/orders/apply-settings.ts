@@ -2,8 +2,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { asOperator } from '../../../admin/as-operator.ts';
 import { askAgent, isAdminError } from '../../../admin/client.ts';
-import { formatLabels } from '../../../config/addons/fleet.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
+import { formatLabels } from '../declaration.ts';
 import type { SiteKey } from '../format/site-key.ts';
 import { type Accepted, readRecord, writeRecord } from '../own-objects.ts';
 import { namesIn, planSettings } from './plan-settings.ts';

@@ -1,8 +1,8 @@
 /** Makes sites and reports for tests. */
 import { randomBytes } from 'node:crypto';
 import { fleetMarks } from '../../../base/previous-release.ts';
-import type { Labels } from '../../../config/addons/fleet.ts';
 import { publicKeyOf } from '../../../machine/updates/source/signed-document.ts';
+import type { Labels } from '../declaration.ts';
 import { deriveReaderKey, deriveSigningKey } from '../format/keys.ts';
 import type { Report } from '../format/report.ts';
 

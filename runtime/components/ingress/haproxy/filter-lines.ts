@@ -1,6 +1,6 @@
 /** Writes the filters of a route as lines of a backend. Pure. */
 
-import { standardPorts } from '../../ingress-api/serving-nodes.ts';
+import { standardPorts } from '../declaration.ts';
 import type { AffinityFilter, CorsFilter, Filter, Target } from '../routes/route.ts';
 import { escapeRegex } from '../routes/values.ts';
 import { accessLines } from './access-lines.ts';

@@ -1,6 +1,6 @@
 /** Writes the lines of a frontend that prepare each request: its path, and its visitor. Pure. */
 
-import { standardPorts } from '../../ingress-api/serving-nodes.ts';
+import { standardPorts } from '../declaration.ts';
 import type { Scheme } from '../routes/route.ts';
 import { rangeLines } from './access-lines.ts';
 import { regex } from './words.ts';

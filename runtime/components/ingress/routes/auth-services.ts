@@ -3,7 +3,7 @@
  * author of an Ingress can make the node connect only to pods. Pure.
  */
 
-import { standardPorts } from '../../ingress-api/serving-nodes.ts';
+import { standardPorts } from '../declaration.ts';
 import type { ExternalAuthFilter } from './access.ts';
 import { literalStart } from './barriers.ts';
 import { findUpstream, type Objects } from './objects.ts';

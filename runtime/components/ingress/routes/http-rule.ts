@@ -7,7 +7,7 @@ import type {
   RouteMatch,
   RouteRule,
 } from '../../ingress-api/gateway-api.ts';
-import { standardPorts } from '../../ingress-api/serving-nodes.ts';
+import { standardPorts } from '../declaration.ts';
 import {
   type Filter,
   type HeaderFilter,

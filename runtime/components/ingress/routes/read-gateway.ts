@@ -3,7 +3,7 @@
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { selects } from '../../../kubernetes/apiserver/kinds/meta/selection.ts';
 import { type Gateway, gatewayGroup, type Listener, type Reference } from '../../ingress-api/gateway-api.ts';
-import { standardPorts } from '../../ingress-api/serving-nodes.ts';
+import { standardPorts } from '../declaration.ts';
 import { type OwnAddress, readOwnAddress } from './gateway-address.ts';
 import { covers, findKeyPair, type Objects } from './objects.ts';
 import type { HostCertificate, Scheme } from './route.ts';

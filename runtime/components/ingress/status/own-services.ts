@@ -6,8 +6,8 @@ import { keyOf, refIn, resources } from '../../../kubernetes/client/object-ref.t
 import type { Write } from '../../../kubernetes/client/writes.ts';
 import { gatewayAnnotation } from '../../../kubernetes/network/services/service-elements.ts';
 import { ingressService } from '../../ingress-api/classes.ts';
-import { standardPorts } from '../../ingress-api/serving-nodes.ts';
 import { className } from '../../load-balancer/own-services.ts';
+import { standardPorts } from '../declaration.ts';
 import type { OwnAddress } from '../routes/gateway-address.ts';
 import { schemes } from '../routes/route.ts';
 import type { ClusterView } from './addresses.ts';

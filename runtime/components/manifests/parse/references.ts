@@ -1,8 +1,8 @@
 /** Finds the objects that an object or a setting names. Pure. */
 
-import { secretNameIn } from '../../../config/addons/alerts.ts';
 import { listAt, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { podReferences } from '../../../kubernetes/apiserver/authorization/pod-references.ts';
+import { secretNameIn } from '../../alerts/declaration.ts';
 import type { AnyObject } from '../edit-object.ts';
 import { annotationOf } from '../hooks/annotations.ts';
 

@@ -1,6 +1,5 @@
 /** Combines the site's health with the state of a release's own objects. Pure. */
 
-import { manifestCodes } from '../../../base/problems/codes/manifests.ts';
 import type { Problem } from '../../../base/problems/problem.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { numberAt } from '../../../kubernetes/api/objects/read-path.ts';
@@ -11,6 +10,7 @@ import { stringifyJson } from '../../../kubernetes/api/schemas/json-text.ts';
 import { isStopped } from '../../../kubernetes/api/service-commands.ts';
 import { hasEnded, idOf, isReady, ownerOf, type Workloads } from '../../problems/application-problems.ts';
 import { explainPods } from '../../problems/explain-pod.ts';
+import { manifests as manifestsComponent } from '../declaration.ts';
 import { isTask } from '../hooks/plan-hook.ts';
 import type { Refusal } from '../inventory.ts';
 import { hashOf } from '../job-runs.ts';
@@ -182,7 +182,7 @@ function excuses({ round, foreignBefore }: ReleaseFacts, foreign: Watch['foreign
   const left = new Set(round.left.map(subjectOfKey));
   return ({ code, subject, rivals = [] }: Problem): boolean =>
     // The trial has fresher facts about its own list, and the other lists have their own trials.
-    (code in manifestCodes && code !== 'CheckFailed') ||
+    (code in manifestsComponent.problems && code !== 'CheckFailed') ||
     (foreignBefore !== null &&
       (left.has(subject) ||
         // A renamed object gets its route or address only when its predecessor is pruned.

@@ -1,7 +1,7 @@
 /** Writes the units and settings of the version that this executable belongs to, and starts its units. */
 import fs from 'node:fs';
 import path from 'node:path';
-import type { AddonUnit } from '../../../config/addons/needs.ts';
+import type { AddonUnit } from '../../../components/declaration.ts';
 import { chooseEngine } from '../engine.ts';
 import { InstallError } from '../install-error.ts';
 import type { Machine } from '../machine.ts';

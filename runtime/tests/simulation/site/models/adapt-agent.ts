@@ -3,8 +3,8 @@ import 'reflect-metadata';
 import { cryptoProvider } from '@peculiar/x509';
 import { ClusterClock } from '../../../../cluster/cluster-clock.ts';
 import type { Component, ComponentModule, RunningComponent } from '../../../../components/component.ts';
-import { components } from '../../../../components/list.ts';
 import type { ReleaseSnapshots } from '../../../../components/release-snapshots.ts';
+import { components } from '../../../../components/runner/components.ts';
 import { webcrypto } from '../host/async-crypto.ts';
 import { thisMachine } from './site.ts';
 

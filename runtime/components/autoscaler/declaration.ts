@@ -1,0 +1,4 @@
+/** Declares the component that runs HorizontalPodAutoscalers. */
+import type { Declaration } from '../declaration.ts';
+
+export const autoscaler = { name: 'autoscaler', runsOnWitness: false } as const satisfies Declaration;

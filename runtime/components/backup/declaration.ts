@@ -1,0 +1,26 @@
+/** Declares the component that saves, restores, copies and moves volumes. */
+import type { Declaration } from '../declaration.ts';
+
+export const volumeBackups = {
+  name: 'volume-backups',
+  folder: 'backup',
+  lease: 'workloads',
+  methods: [
+    'backup.volumes',
+    'backup.answer',
+    'restore.claim',
+    'restore.claimFacts',
+    'restore.claimFrom',
+    'restore.namespace',
+    'volumes.takeOver',
+    'volumes.move',
+    'volumes.snapshot',
+    'volumes.revert',
+  ],
+  problems: {
+    RestoreIncomplete: {
+      followsOffline: true,
+      help: 'A restore, move or copy of PVCs or images has not finished. The message says what it waits for.',
+    },
+  },
+} as const satisfies Declaration;
