@@ -1,10 +1,12 @@
 /** Adapts a manifest to the history of its object, which it would otherwise erase or contradict. Pure. */
 
-import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { isSet, listAt, objectAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { ApiObject, ObjectLike } from '../../kubernetes/api/objects/object-bytes.ts';
+import { objectAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { Deployment } from '../../kubernetes/api/schemas/generated/types/api-apps-v1.ts';
+import type { PersistentVolumeClaim } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { canonicalQuantity } from '../../kubernetes/api/schemas/quantity.ts';
 import { bytesOf, claimSpecOf } from '../../kubernetes/controllers/volumes/find-volume.ts';
-import { keepingFields } from './kept-fields.ts';
+import { keepingFields, managersOf } from './kept-fields.ts';
 import { followRebound } from './rebound-claims.ts';
 
 export function fitManifest(manifest: ApiObject, live: ApiObject | null): ApiObject {
@@ -14,11 +16,11 @@ export function fitManifest(manifest: ApiObject, live: ApiObject | null): ApiObj
 }
 
 /** An undone release may have enlarged the claim. It cannot shrink, and it fulfils the smaller request. */
-function keepingSize(manifest: ApiObject, live: ApiObject): ApiObject {
+function keepingSize(manifest: ApiObject, live: ObjectLike<PersistentVolumeClaim>): ApiObject {
   const spec = claimSpecOf(manifest);
   const wanted = canonicalQuantity(String(spec.resources?.requests?.storage));
   const storage = claimSpecOf(live).resources?.requests?.storage;
-  const capacity = stringAt(live, 'status', 'capacity', 'storage') || '0';
+  const capacity = live.status?.capacity?.storage ?? '0';
   if (!wanted || bytesOf(wanted) >= bytesOf(storage) || bytesOf(wanted) > bytesOf(capacity)) return manifest;
   return { ...manifest, spec: { ...spec, resources: { ...spec.resources, requests: { storage } } } };
 }
@@ -30,17 +32,13 @@ function keepingSize(manifest: ApiObject, live: ApiObject): ApiObject {
  */
 export function beforeRecreate(
   manifest: ApiObject,
-  live: ApiObject | null,
+  live: ObjectLike<Deployment> | null,
   manager: string,
 ): ApiObject | null {
-  const isRolling = live?.apiVersion === 'apps/v1' && isSet(live, 'spec', 'strategy', 'rollingUpdate');
+  const strategy = live?.apiVersion === 'apps/v1' ? live.spec?.strategy : undefined;
   const { type, rollingUpdate } = objectAt(manifest, 'spec', 'strategy');
-  if (!isRolling || type !== 'Recreate' || rollingUpdate) return null;
+  if (!strategy?.rollingUpdate || type !== 'Recreate' || rollingUpdate) return null;
   // Fields that somebody else has set would stay, and the Deployment would remain paused.
-  const isForeign = (entry: unknown): boolean =>
-    isSet(entry, 'fieldsV1', 'f:spec', 'f:strategy', 'f:rollingUpdate') &&
-    stringAt(entry, 'manager') !== manager;
-  if (listAt(live, 'metadata', 'managedFields').some(isForeign)) return null;
-  const strategy = objectAt(live, 'spec', 'strategy');
+  if (managersOf(live, ['spec', 'strategy', 'rollingUpdate']).some((one) => one !== manager)) return null;
   return { ...manifest, spec: { ...objectAt(manifest, 'spec'), strategy, paused: true } };
 }

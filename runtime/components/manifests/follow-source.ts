@@ -11,7 +11,6 @@ import { messageOf } from '../../base/message-of.ts';
 import { type Problem, sentencesOf } from '../../base/problems/problem.ts';
 import { defineRecord } from '../../base/records/record.ts';
 import type { ManifestSource } from '../../config/manifests-schema.ts';
-import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
@@ -163,7 +162,7 @@ async function readCredentials(client: ApiClient, { login }: ManifestSource): Pr
   const secret = await client.find({ ...resources.secrets, namespace, name: login });
   // A value from a file usually ends with a line break.
   const read = (key: string): string =>
-    Buffer.from(stringAt(secret, 'data', key), 'base64')
+    Buffer.from(secret?.data?.[key] ?? '', 'base64')
       .toString('utf8')
       .replace(/\r?\n$/, '');
   if (read('password') !== '') return { username: read('username'), password: read('password') };

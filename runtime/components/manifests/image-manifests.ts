@@ -11,8 +11,8 @@ import type { Log } from '../../base/logging/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { defineRecord } from '../../base/records/record.ts';
 import { type ManifestSource, sourcesSchema } from '../../config/manifests-schema.ts';
-import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { booleanAt, listAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { ApiObject, Typed } from '../../kubernetes/api/objects/object-bytes.ts';
+import type { Node } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { isWitnessNode } from '../../kubernetes/api/witness-node.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
@@ -112,18 +112,15 @@ export function imageManifestsReader(
 
 /** Returns the applied list of a cluster without a state of trials; null if there is no copy of it. */
 export async function readEarlierList(client: ApiClient): Promise<ManifestList | null> {
-  const origin = stringAt(await client.find(inventoryRef(imageInventory)), 'data', 'origin');
+  const origin = (await client.find(inventoryRef(imageInventory)))?.data?.origin;
   const stored = await openStoredList(client, imageInventory, imageListRecord).read();
   return stored && origin ? { origin, version: origin.split(' ')[1], objects: stored.objects } : null;
 }
 
 /** Whether a machine is on trial, is being emptied, or does not report. */
-export function isDisturbed(nodes: readonly ApiObject[]): boolean {
-  const isAway = (node: ApiObject): boolean =>
-    booleanAt(node, 'spec', 'unschedulable') === true ||
-    listAt(node, 'status', 'conditions').some(
-      (one) => stringAt(one, 'type') === 'Ready' && stringAt(one, 'status') !== 'True',
-    );
+export function isDisturbed(nodes: readonly Typed<Node>[]): boolean {
+  const isAway = ({ spec, status }: Node) =>
+    spec?.unschedulable || status?.conditions?.some((one) => one.type === 'Ready' && one.status !== 'True');
   return (
     nodes.some((node) => !isWitnessNode(node) && isAway(node)) ||
     factsOf(nodes).some(({ state }) => state === 'trial')

@@ -3,9 +3,10 @@
  * which objects could not be applied. It is the parent of an ApplySet (KEP-3659). The objects that the
  * controller has created carry the ApplySet's label, so `kubectl get all -A -l LABEL` shows them. Pure.
  */
+
 import { createHash } from 'node:crypto';
-import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { ApiObject, ObjectLike } from '../../kubernetes/api/objects/object-bytes.ts';
+import type { ConfigMap } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { type ObjectRef, resources } from '../../kubernetes/client/object-ref.ts';
 import { stoppedAnnotation } from '../../kubernetes/controllers/writers/pending-upgrades.ts';
 import { parseKey } from './object-key.ts';
@@ -25,7 +26,7 @@ export function inventoryOf(sourceName: string): string {
   return `${imageInventory}-${sourceName}`;
 }
 
-export function inventoryRef(name: string): ObjectRef {
+export function inventoryRef(name: string): ObjectRef<ConfigMap> {
   return { ...resources.configMaps, namespace, name };
 }
 
@@ -115,20 +116,20 @@ function listOf(words: readonly string[]): string {
   return [...new Set(words)].sort().join(',');
 }
 
-/** @param inventory null if there is none yet */
-export function keysIn(inventory: ApiObject | null): readonly string[] {
-  return stringAt(inventory, 'data', 'objects')
-    .split('\n')
-    .filter((key) => key !== '');
+/** Null if there is none yet. */
+type Inventory = ObjectLike<ConfigMap> | null;
+
+export function keysIn(inventory: Inventory): readonly string[] {
+  return (inventory?.data?.objects ?? '').split('\n').filter((key) => key !== '');
 }
 
-export function runsIn(inventory: ApiObject | null): InventoryContent['runs'] {
-  const lines = stringAt(inventory, 'data', 'jobs').matchAll(/^(.+)=(.+)$/gm);
+export function runsIn(inventory: Inventory): InventoryContent['runs'] {
+  const lines = (inventory?.data?.jobs ?? '').matchAll(/^(.+)=(.+)$/gm);
   return new Map([...lines].map(([, key = '', run = '']) => [key, run]));
 }
 
-export function releasesIn(inventory: ApiObject | null): InventoryContent['releases'] {
-  const lines = stringAt(inventory, 'data', 'releases').matchAll(/^(\S+) (\w+) (\w+) (\d+)\/(\d+)$/gm);
+export function releasesIn(inventory: Inventory): InventoryContent['releases'] {
+  const lines = (inventory?.data?.releases ?? '').matchAll(/^(\S+) (\w+) (\w+) (\d+)\/(\d+)$/gm);
   return new Map(
     [...lines].map(([, name = '', run = '', action, done, total]) => [
       name,
@@ -138,10 +139,10 @@ export function releasesIn(inventory: ApiObject | null): InventoryContent['relea
 }
 
 /** Returns a line for each object that is not applied. */
-export function problemsIn(inventory: ApiObject | null): readonly string[] {
-  return stringAt(inventory, 'data', 'status').split('\n').slice(1);
+export function problemsIn(inventory: Inventory): readonly string[] {
+  return (inventory?.data?.status ?? '').split('\n').slice(1);
 }
 
-export function isAllApplied(inventory: ApiObject | null): boolean {
-  return stringAt(inventory, 'data', 'status').startsWith('All ');
+export function isAllApplied(inventory: Inventory): boolean {
+  return (inventory?.data?.status ?? '').startsWith('All ');
 }

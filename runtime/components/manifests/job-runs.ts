@@ -3,10 +3,13 @@
  * manifest and of the version. The Job has this name as an annotation. The inventory records it too, because
  * a finished Job may be deleted. Pure.
  */
+
 import { createHash } from 'node:crypto';
-import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { listAt, objectAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { ApiObject, ObjectLike } from '../../kubernetes/api/objects/object-bytes.ts';
+import { objectAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { stringifyJson } from '../../kubernetes/api/schemas/json-text.ts';
+import { annotationOf } from './hooks/annotations.ts';
 
 const runAnnotation = 'trivet/run';
 /**
@@ -67,7 +70,7 @@ export function nameRun(
 
 /** '' if the object has no run. */
 export function runOf(object: ApiObject | null): string {
-  return stringAt(object, 'metadata', 'annotations', runAnnotation);
+  return annotationOf(object, runAnnotation);
 }
 
 export function withRun(job: ApiObject, run: string): ApiObject {
@@ -76,9 +79,19 @@ export function withRun(job: ApiObject, run: string): ApiObject {
 }
 
 export function isFinished(job: ApiObject | null): boolean {
-  return listAt(job, 'status', 'conditions').some(
-    (one) => ['Complete', 'Failed'].includes(stringAt(one, 'type')) && stringAt(one, 'status') === 'True',
+  return job !== null && isJob(job) && endOf(job) !== null;
+}
+
+/** Null while the Job or Pod runs. */
+export function endOf(task: ApiObject): { readonly hasFailed: boolean; readonly time: string } | null {
+  // The conditions of both kinds have the same fields.
+  const { status }: ObjectLike<Pod> = task;
+  const condition = status?.conditions?.find(({ type, status }) =>
+    isJob(task) ? ['Complete', 'Failed'].includes(type) && status === 'True' : type === 'Ready',
   );
+  const state = (isJob(task) ? condition?.type : status?.phase) ?? '';
+  if (!['Complete', 'Succeeded', 'Failed'].includes(state)) return null;
+  return { hasFailed: state === 'Failed', time: condition?.lastTransitionTime ?? '' };
 }
 
 export function hashOf(text: string): string {

@@ -1,6 +1,8 @@
 /** Leaves to the site what a person or a program has filled in. The builder uses this file too. Pure. */
-import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
+
+import type { ApiObject, ObjectLike } from '../../kubernetes/api/objects/object-bytes.ts';
 import { isSet, listAt, objectAt, stringAt, textEntriesAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { Secret } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { type AnyObject, isSecret, type Path, withField, withoutStringData } from './edit-object.ts';
 import { annotationOf } from './hooks/annotations.ts';
 
@@ -60,9 +62,9 @@ export function keepingFields(manifest: ApiObject, live: ApiObject): ApiObject {
 }
 
 /** An empty key of a Secret that somebody has filled is not sent. So it stays theirs. */
-function filledKeys(manifest: ApiObject, live: ApiObject): readonly Match[] {
+function filledKeys(manifest: ApiObject, live: ObjectLike<Secret>): readonly Match[] {
   return textEntriesAt(isSecret(manifest) ? manifest : null, 'data')
-    .filter(([key, text]) => text === '' && stringAt(live, 'data', key) !== '')
+    .filter(([key, text]) => text === '' && live.data?.[key])
     .map(([key]) => ({ path: ['data', key], wanted: '', live: undefined }))
     .filter(({ path }) => managersOf(live, path).some((manager) => !isListManager(manager)));
 }

@@ -4,8 +4,8 @@
  * last apply, so nothing is written to an idle cluster.
  */
 
-import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { ApiObject, ObjectLike } from '../../kubernetes/api/objects/object-bytes.ts';
+import type { ConfigMap } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { ApiError } from '../../kubernetes/api/status.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
@@ -305,10 +305,9 @@ function isListedIn(inventory: ApiObject | null, stopped: InventoryContent['stop
   return stoppedIn(inventory).join() === [...stopped].sort().join();
 }
 
-function hasSameTexts(live: ApiObject, body: ApiObject): boolean {
-  const paths = [['data'], ['metadata', 'labels'], ['metadata', 'annotations']];
-  return paths.every((path) => {
-    const texts = path.reduce<unknown>((at, name) => (at as Record<string, unknown>)[name], body);
-    return Object.entries(texts as object).every(([name, text]) => stringAt(live, ...path, name) === text);
-  });
+function hasSameTexts(live: ObjectLike<ConfigMap>, body: ObjectLike<ConfigMap>): boolean {
+  const textsOf = ({ data, metadata }: typeof live) => [data, metadata.labels, metadata.annotations];
+  return textsOf(body).every((texts = {}, index) =>
+    Object.entries(texts).every(([name, text]) => (textsOf(live)[index]?.[name] ?? '') === text),
+  );
 }

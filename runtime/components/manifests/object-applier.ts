@@ -1,9 +1,10 @@
 /** Applies single objects for `manifests-keeper.ts`, and records events about them. */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { Log } from '../../base/logging/log.ts';
 import { messageOf } from '../../base/message-of.ts';
-import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { listAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { ApiObject, ObjectLike } from '../../kubernetes/api/objects/object-bytes.ts';
+import type { PartialObjectMetadata } from '../../kubernetes/api/schemas/generated/types/meta-v1.ts';
 import { ApiError } from '../../kubernetes/api/status.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
@@ -145,8 +146,8 @@ function contentOf({ metadata, status: _, ...rest }: ApiObject): object {
   return { ...rest, labels: metadata.labels, annotations: metadata.annotations };
 }
 
-function hasOtherManagers({ metadata }: ApiObject, own: string): boolean {
-  return listAt(metadata, 'managedFields').some((entry) => stringAt(entry, 'manager') !== own);
+function hasOtherManagers({ metadata }: ObjectLike<PartialObjectMetadata>, own: string): boolean {
+  return (metadata.managedFields ?? []).some(({ manager }) => manager !== own);
 }
 
 function withoutLabel(body: ApiObject): ApiObject {

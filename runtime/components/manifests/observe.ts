@@ -2,8 +2,9 @@
  * Reads from the API what `planManifests` needs: the objects that the manifests contain (`wanted`), and the
  * objects that were removed from the manifests (`left`).
  */
-import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { listAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
+
+import type { ApiObject, ObjectLike } from '../../kubernetes/api/objects/object-bytes.ts';
+import type { CustomResourceDefinition } from '../../kubernetes/api/schemas/generated/types/apiextensions-v1.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { type DiscoveredResource, discoverResources } from '../../kubernetes/client/discover.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
@@ -59,15 +60,12 @@ async function observeLeft(
 }
 
 /** Whether objects of a custom kind exist. Deleting the kind's definition would delete them too. */
-async function hasObjects(client: ApiClient, definition: ApiObject): Promise<boolean> {
-  const version = listAt(definition, 'spec', 'versions').find(
-    (one) => (one as { readonly served?: boolean }).served === true,
-  );
-  const of = {
-    group: stringAt(definition, 'spec', 'group'),
-    version: stringAt(version, 'name'),
-    resource: stringAt(definition, 'spec', 'names', 'plural'),
-    namespace: '',
-  };
+async function hasObjects(
+  client: ApiClient,
+  { spec }: ObjectLike<CustomResourceDefinition>,
+): Promise<boolean> {
+  const { group, names, versions } = spec!;
+  const version = versions.find(({ served }) => served)?.name ?? '';
+  const of = { group, version, resource: names.plural, namespace: '' };
   return (await client.list(of, { limit: 1 })).items.length > 0;
 }

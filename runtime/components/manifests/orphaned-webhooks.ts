@@ -3,10 +3,14 @@
  * would refuse the objects and pods of the remaining application. A chart may remove them in a delete hook,
  * but those hooks do not run.
  */
+
 import type { Clock } from '../../base/clock.ts';
-import { listAt, objectAt, textEntriesAt } from '../../kubernetes/api/objects/read-path.ts';
+import type {
+  ValidatingWebhook,
+  ValidatingWebhookConfiguration,
+} from '../../kubernetes/api/schemas/generated/types/api-admissionregistration-v1.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
-import { resources } from '../../kubernetes/client/object-ref.ts';
+import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import { partOfLabel } from '../manifest-labels.ts';
 import { formatKey } from './object-key.ts';
 import type { Removal } from './plan-manifests.ts';
@@ -45,7 +49,9 @@ export class OrphanedWebhooks {
   }
 
   async #hasPods({ place }: Removal): Promise<boolean> {
-    const selector = textEntriesAt(await this.#client.find(place), 'spec', 'selector');
+    const selector = Object.entries(
+      (await this.#client.find(refIn(resources.services, { ...place })))?.spec?.selector ?? {},
+    );
     if (selector.length === 0) return false;
     const labelSelector = selector.map((pair) => pair.join('=')).join(',');
     const pods = await this.#client.list({ ...resources.pods, namespace: place.namespace, labelSelector });
@@ -57,9 +63,9 @@ export class OrphanedWebhooks {
     const found: Removal[] = [];
     for (const kind of ['MutatingWebhookConfiguration', 'ValidatingWebhookConfiguration']) {
       const of = { group, version: 'v1', resource: `${kind.toLowerCase()}s`, namespace: '' };
-      for (const object of (await this.#client.list(of)).items) {
+      for (const object of (await this.#client.list<ValidatingWebhookConfiguration>(of)).items) {
         const { name = '', uid = '', resourceVersion, labels } = object.metadata;
-        const all = listAt(object, 'webhooks');
+        const all = object.webhooks ?? [];
         const lost = all.map(serviceKeyOf).filter((key) => services.has(key));
         if (labels?.[partOfLabel] !== undefined || lost.length === 0) continue;
         for (const key of lost) if (!this.#since.has(key)) this.#since.set(key, this.#clock.now());
@@ -74,7 +80,6 @@ export class OrphanedWebhooks {
   }
 }
 
-function serviceKeyOf(webhook: unknown): string {
-  const { namespace, name } = objectAt(webhook, 'clientConfig', 'service');
-  return `Service ${namespace}/${name}`;
+function serviceKeyOf({ clientConfig: { service } }: ValidatingWebhook): string {
+  return `Service ${service?.namespace}/${service?.name}`;
 }

@@ -1,13 +1,15 @@
 /**
  * Decides which objects are applied, and which are deleted because the manifests no longer have them. Pure.
  */
+
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { isSet, stringAt, textEntriesAt } from '../../kubernetes/api/objects/read-path.ts';
+import { textEntriesAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ObjectRef } from '../../kubernetes/client/object-ref.ts';
 import { controllerAnnotations, mayRestrict } from '../ingress/routes/protections.ts';
 import { partOfLabel } from '../manifest-labels.ts';
 import { compareKinds } from './apply-order.ts';
 import { fitManifest } from './fit-manifest.ts';
+import { annotationOf } from './hooks/annotations.ts';
 import type { Refusal } from './inventory.ts';
 import { isJob, type JobRuns, type JobStep, planJob, withRun } from './job-runs.ts';
 import { isCreatedOnce } from './kept-fields.ts';
@@ -162,7 +164,7 @@ function fateOf(
   if (live === null || !isPartOf(live, setId) || shared.has(key)) return 'forget';
   if (isKept(live)) return 'keep';
   const isProtected = protectedKinds.includes(parseKey(key).kind) && place.group === '';
-  const mayGo = !isProtected || stringAt(live, 'metadata', 'annotations', pruneAnnotation) === 'true';
+  const mayGo = !isProtected || annotationOf(live, pruneAnnotation) === 'true';
   return mayGo && !isInUse && !isTerminating(live) ? 'remove' : 'keep';
 }
 
@@ -180,11 +182,11 @@ export function steersTraffic(kind: string): boolean {
 }
 
 export function isKept(object: ApiObject): boolean {
-  return stringAt(object, 'metadata', 'annotations', 'helm.sh/resource-policy') === 'keep';
+  return annotationOf(object, 'helm.sh/resource-policy') === 'keep';
 }
 
 export function isTerminating(object: ApiObject | null): boolean {
-  return isSet(object, 'metadata', 'deletionTimestamp');
+  return Boolean(object?.metadata.deletionTimestamp);
 }
 
 export function isPartOf({ metadata }: ApiObject, setId: string): boolean {

@@ -1,6 +1,7 @@
 /** Plans one pass over a list that is back after an undo. Pure. */
-import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { listAt } from '../../kubernetes/api/objects/read-path.ts';
+
+import type { ObjectLike } from '../../kubernetes/api/objects/object-bytes.ts';
+import type { PartialObjectMetadata } from '../../kubernetes/api/schemas/generated/types/meta-v1.ts';
 import { retainingClaims } from './claims/retaining-claims.ts';
 import { annotationOf, eventsOf } from './hooks/annotations.ts';
 import { contentOf, isTask } from './hooks/plan-hook.ts';
@@ -89,10 +90,9 @@ function finishReleases(
  * Whether a custom object probably stands for data: by its kind, or because its operator has something to
  * delete with it. Others, such as routes and policies, must go, or the undo would repair nothing.
  */
-export function standsForData(live: ApiObject | null): boolean {
+export function standsForData(live: ObjectLike<PartialObjectMetadata> | null): boolean {
   if (!live?.apiVersion.includes('.') || annotationOf(live, pruneAnnotation) === 'true') return false;
-  const hasFinalizer =
-    !live.apiVersion.includes('.k8s.io/') && listAt(live, 'metadata', 'finalizers').length > 0;
+  const hasFinalizer = !live.apiVersion.includes('.k8s.io/') && Boolean(live.metadata.finalizers?.length);
   return (
     hasFinalizer || /(Snapshot|SnapshotContent|Backup|Bucket|Topic|Database|Volume|Cluster)$/.test(live.kind)
   );

@@ -5,7 +5,6 @@
 
 import { redact } from '../../base/logging/redact.ts';
 import { headed, type Problem, problemOf } from '../../base/problems/problem.ts';
-import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { readDroppedClaims } from './claims/dropped-claims.ts';
@@ -51,11 +50,7 @@ async function write(
 ): Promise<void> {
   const ref = inventoryRef(inventoryOf(name));
   const before = await client.find(ref);
-  if (
-    stringAt(before, 'data', 'source') === text &&
-    (before?.metadata.labels?.[sourceLabel] ?? null) === label
-  )
-    return;
+  if (before?.data?.source === text && (before.metadata.labels?.[sourceLabel] ?? null) === label) return;
   if (before === null) {
     const metadata = { name: ref.name, namespace };
     await client.create(ref, { apiVersion: 'v1', kind: 'ConfigMap', metadata });
@@ -73,8 +68,8 @@ export async function reportedSources(client: ApiClient): Promise<readonly strin
 export async function readProblems(client: ApiClient): Promise<readonly Problem[]> {
   const problems = [...(await readListProblems(client, imageInventory, 'image', 'the manifests'))];
   for (const name of await reportedSources(client)) {
-    const state = stringAt(await client.find(inventoryRef(inventoryOf(name))), 'data', 'source');
-    if (state !== '' && state !== upToDate) problems.push(sourceProblem(name, state));
+    const state = (await client.find(inventoryRef(inventoryOf(name))))?.data?.source;
+    if (state && state !== upToDate) problems.push(sourceProblem(name, state));
     problems.push(
       ...(await readListProblems(client, inventoryOf(name), listNameOf(name), `the manifests "${name}"`)),
     );

@@ -2,12 +2,11 @@
  * Keeps the garbage collector from deleting claims, volumes and namespaces together with a pruned object that
  * owns them, directly or through others. They get the namespace `kube-system` as a further owner.
  */
-import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { listAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
-import type { OwnerReference } from '../../kubernetes/api/schemas/generated/types/meta-v1.ts';
+import type { ObjectLike } from '../../kubernetes/api/objects/object-bytes.ts';
+import type { PartialObjectMetadata } from '../../kubernetes/api/schemas/generated/types/meta-v1.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { discoverResources } from '../../kubernetes/client/discover.ts';
-import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
+import { type ResourceName, refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import { refOf } from './object-key.ts';
 import { pruneAnnotation } from './plan-manifests.ts';
 
@@ -23,8 +22,14 @@ export async function spareData(
   const dependsOnPruned = await ownerSearch(client, pruned);
   const kinds = [resources.persistentVolumeClaims, resources.persistentVolumes, resources.namespaces];
   for (const kind of isUndo ? [...kinds, resources.secrets, resources.customResourceDefinitions] : kinds)
-    for (const object of (await client.list<unknown>({ ...kind, namespace: '', metadataOnly: true })).items) {
-      const mayGo = !isUndo && stringAt(object.metadata, 'annotations', pruneAnnotation) === 'true';
+    for (const object of (
+      await client.list<PartialObjectMetadata>({
+        ...(kind as ResourceName),
+        namespace: '',
+        metadataOnly: true,
+      })
+    ).items) {
+      const mayGo = !isUndo && object.metadata.annotations?.[pruneAnnotation] === 'true';
       if (mayGo || !(await dependsOnPruned(object))) continue;
       const { name, uid } = (await client.get(refIn(resources.namespaces, { name: 'kube-system' }))).metadata;
       const body = { metadata: { ownerReferences: [{ apiVersion: 'v1', kind: 'Namespace', name, uid }] } };
@@ -34,8 +39,11 @@ export async function spareData(
 
 async function ownerSearch(client: ApiClient, pruned: ReadonlySet<string>) {
   const { resources: served } = await discoverResources(client);
-  const search = async ({ metadata }: ApiObject, seen = new Set<string>()): Promise<boolean> => {
-    for (const { apiVersion, kind, name, uid } of listAt(metadata, 'ownerReferences') as OwnerReference[]) {
+  const search = async (
+    { metadata }: ObjectLike<PartialObjectMetadata>,
+    seen = new Set<string>(),
+  ): Promise<boolean> => {
+    for (const { apiVersion, kind, name, uid } of metadata.ownerReferences ?? []) {
       // The claim of an ephemeral volume is meant to end with its pod.
       if (seen.has(uid) || (kind === 'Pod' && apiVersion === 'v1')) continue;
       if (pruned.has(uid)) return true;

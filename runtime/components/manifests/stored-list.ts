@@ -5,8 +5,8 @@
 
 import { gunzipSync } from 'node:zlib';
 import type { StoredRecord } from '../../base/records/record.ts';
-import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { ApiObject, Typed } from '../../kubernetes/api/objects/object-bytes.ts';
+import type { Secret } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { decodeFromOrNull, entryFor } from '../../kubernetes/client/object-records.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
@@ -70,10 +70,10 @@ export function openStoredList<About>(
 }
 
 /** Returns null if the Secret is damaged, so that it is written again. */
-function decode<About>(secret: ApiObject, record: StoredRecord<About, null>): Stored<About> | null {
+function decode<About>(secret: Typed<Secret>, record: StoredRecord<About, null>): Stored<About> | null {
   const about = decodeFromOrNull(secret, record);
   try {
-    const text = gunzipSync(Buffer.from(stringAt(secret, 'data', listKey), 'base64')).toString('utf8');
+    const text = gunzipSync(Buffer.from(secret.data?.[listKey] ?? '', 'base64')).toString('utf8');
     return about === null ? null : { about, objects: objectsIn(text) };
   } catch {
     return null;

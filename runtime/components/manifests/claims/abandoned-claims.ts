@@ -2,11 +2,13 @@
  * Finds the claims whose data a release would leave behind while it begins with an empty claim, as after the
  * renaming of a StatefulSet, or with an outdated copy. The builder and the site both use it. Pure.
  */
+
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { isSet, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { isSet } from '../../../kubernetes/api/objects/read-path.ts';
 import { keyOf } from '../../../kubernetes/client/object-ref.ts';
 import { cloneSourceOf } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
 import { usedClaims, writtenClaims } from '../../../kubernetes/controllers/writers/claim-use.ts';
+import { annotationOf } from '../hooks/annotations.ts';
 import { isKept, pruneAnnotation } from '../plan-manifests.ts';
 import { subjectOf } from '../trial/workloads.ts';
 import { claimsIn } from './listed-claims.ts';
@@ -40,9 +42,7 @@ export function findAbandoned(
   // A Job that mounts the old claim can copy its data.
   const settled = new Set([
     ...[...after, ...before.filter(isKept)].flatMap(claimsOf),
-    ...before
-      .filter((one) => stringAt(one, 'metadata', 'annotations', pruneAnnotation) === 'true')
-      .map(subjectOf),
+    ...before.filter((one) => annotationOf(one, pruneAnnotation) === 'true').map(subjectOf),
   ]);
   const { successor, claim } = fresh;
   const left = [...earlier]

@@ -1,6 +1,8 @@
 /** Finds the claims that belong to a list of manifests. Pure. */
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { isSet, listAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+
+import type { ApiObject, ObjectLike } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { listAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { PersistentVolumeClaim } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { keyOf } from '../../../kubernetes/client/object-ref.ts';
 import { wantsSnapshots } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
 import { usedClaims, writtenClaims } from '../../../kubernetes/controllers/writers/claim-use.ts';
@@ -38,9 +40,12 @@ export function claimsAtRisk(objects: readonly ApiObject[]): (key: string) => bo
  * Returns `NAMESPACE/NAME` of the claims that get snapshots before a release.
  * @param manifests the objects of the running release, and of the new one
  */
-export function claimsToCopy(manifests: readonly ApiObject[], claims: readonly ApiObject[]): string[] {
+export function claimsToCopy(
+  manifests: readonly ApiObject[],
+  claims: readonly ObjectLike<PersistentVolumeClaim>[],
+): string[] {
   return claims
-    .filter((claim) => isSet(claim, 'spec', 'volumeName') && !isSet(claim.metadata, 'deletionTimestamp'))
+    .filter(({ spec, metadata }) => spec?.volumeName && !metadata.deletionTimestamp)
     .filter(wantsSnapshots)
     .map(keyOf)
     .filter(claimsIn(manifests, writtenClaims))

@@ -45,7 +45,7 @@ export class KeyedChecksums {
             ? this.#client.get(ref)
             : Promise.reject(error),
         ));
-    return stringAt(secret, 'data', 'key');
+    return secret?.data?.key ?? '';
   }
 }
 

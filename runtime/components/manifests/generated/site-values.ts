@@ -3,10 +3,12 @@
  * before any object gets a new value, and never deleted. So values outlast a power cut between two objects,
  * a deleted Secret, and a version that lacks it.
  */
+
 import { createHash } from 'node:crypto';
 import { messageOf } from '../../../base/message-of.ts';
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { objectAt, stringAt, textEntriesAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ApiObject, Typed } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { Secret } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { type ObjectRef, resources } from '../../../kubernetes/client/object-ref.ts';
 import type { SignLasting } from '../../certificates/lasting-certificate.ts';
@@ -60,10 +62,10 @@ export async function provideValues(
   const wanted = all.filter(({ manifest }) => hasGeneratedValues(manifest));
   const declarations = readDeclarations(wanted.map(({ manifest }) => manifest));
   const lives = new Map<AnyObject, ApiObject | null>(wanted.map(({ manifest, live }) => [manifest, live]));
-  const spares = new Map<string, ApiObject | null>();
+  const spares = new Map<string, Typed<Secret> | null>();
   for (const { owner } of declarations.byId.values())
     if (!spares.has(owner)) spares.set(owner, await client.find(spareRef(owner)));
-  const spare = ({ owner, name }: Declaration) => decode(stringAt(spares.get(owner), 'data', name)) || null;
+  const spare = ({ owner, name }: Declaration) => decode(spares.get(owner)?.data?.[name] ?? '') || null;
   const live = (one: Declaration): string | null => {
     const object = lives.get(one.object);
     const isUndone = isRestored && isFixed(object, one) && (one.text !== null || spare(one) !== null);
@@ -76,7 +78,7 @@ export async function provideValues(
     spare,
     sign,
     spares: () =>
-      [...spares.values()].flatMap((copy) => textEntriesAt(copy, 'data').map(([, text]) => decode(text))),
+      [...spares.values()].flatMap((copy) => Object.values(copy?.data ?? {}).map((text) => decode(text))),
     isGenerated: (one) => isGenerated(lives.get(one.object), one),
   });
   const visible = Map.groupBy(
@@ -126,7 +128,7 @@ async function fieldsOf(declarations: readonly Declaration[], chooser: ValueChoo
   return fields;
 }
 
-function spareRef(owner: string): ObjectRef {
+function spareRef(owner: string): ObjectRef<Secret> {
   const hash = createHash('sha256').update(owner).digest('hex').slice(0, 32);
   return { ...resources.secrets, namespace, name: `trivet-generated-${hash}` };
 }
@@ -135,12 +137,11 @@ function spareRef(owner: string): ObjectRef {
 function writeSpare(
   client: ApiClient,
   owner: string,
-  before: ApiObject | null,
-  data: object,
-): Promise<ApiObject> {
+  before: Typed<Secret> | null,
+  data: Readonly<Record<string, string>>,
+): Promise<Typed<Secret>> {
   const ref = spareRef(owner);
-  if (before !== null)
-    return client.update(ref, { ...before, data: { ...objectAt(before, 'data'), ...data } });
+  if (before !== null) return client.update(ref, { ...before, data: { ...before.data, ...data } });
   const metadata = {
     name: ref.name,
     namespace,

@@ -1,8 +1,8 @@
 /** Decides the next action for the hook whose turn it is. Pure. */
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { listAt, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { objectAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { stringifyJson } from '../../../kubernetes/api/schemas/json-text.ts';
-import { hashOf, isJob, runOf, withRun } from '../job-runs.ts';
+import { endOf, hashOf, isJob, runOf, withRun } from '../job-runs.ts';
 import { isCreatedOnce, keptFieldsOf } from '../kept-fields.ts';
 import { holdsData, isPartOf, isTerminating, withLabel } from '../plan-manifests.ts';
 import { deletePoliciesOf } from './annotations.ts';
@@ -72,23 +72,11 @@ function awaitEnd(task: ApiObject, nowMilliseconds: number): HookAction {
   const end = endOf(task);
   if (end === null) return wait('It has not finished yet.');
   if (!end.hasFailed) return done;
-  const since = Date.parse(end.time || stringAt(task, 'metadata', 'creationTimestamp'));
+  const since = Date.parse(end.time || String(task.metadata.creationTimestamp));
   // The clock may have been set back.
   return Math.abs(nowMilliseconds - since) >= retryMinutes * 60_000
     ? remove
     : wait(
         `It has failed: read its log. It runs again after ${retryMinutes} minutes, or when you delete it.`,
       );
-}
-
-/** Null while the Job or Pod runs. */
-export function endOf(task: ApiObject): { readonly hasFailed: boolean; readonly time: string } | null {
-  const condition = listAt(task, 'status', 'conditions').find((one) =>
-    isJob(task)
-      ? ['Complete', 'Failed'].includes(stringAt(one, 'type')) && stringAt(one, 'status') === 'True'
-      : stringAt(one, 'type') === 'Ready',
-  );
-  const state = isJob(task) ? stringAt(condition, 'type') : stringAt(task, 'status', 'phase');
-  if (!['Complete', 'Succeeded', 'Failed'].includes(state)) return null;
-  return { hasFailed: state === 'Failed', time: stringAt(condition, 'lastTransitionTime') };
 }

@@ -1,7 +1,7 @@
 /** Combines the site's health with the state of a release's own objects. Pure. */
 
 import type { Problem } from '../../../base/problems/problem.ts';
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import type { ApiObject, ObjectLike } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { numberAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { StatefulSet } from '../../../kubernetes/api/schemas/generated/types/api-apps-v1.ts';
 import type { Job } from '../../../kubernetes/api/schemas/generated/types/api-batch-v1.ts';
@@ -82,7 +82,7 @@ export function assessRelease(facts: ReleaseFacts): Assessment {
   const [running] = runningTasks;
   const succeeded = tasks.filter(
     ({ state, live }) =>
-      state === 'succeeded' || (state !== 'waiting' && numberAt(live, 'status', 'succeeded') > 0),
+      state === 'succeeded' || (state !== 'waiting' && (live as ObjectLike<Job> | null)?.status?.succeeded),
   );
   const foreign = foreignWorkloads(all, workloads, subjects);
   const isExcused = excuses(facts, foreign);

@@ -1,6 +1,5 @@
 /** Ends workloads of a list, so that their programs meet no data of another release. */
 
-import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { isStopped } from '../../../kubernetes/api/service-commands.ts';
 import { type ResourceName, resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform, removalOf } from '../../../kubernetes/client/writes.ts';
@@ -59,7 +58,7 @@ export async function endWorkloads(
   const runs = all.some((pod) => {
     const owner = idOf(ownerOf(pod));
     const isEnding = ending.has(owner) || ending.has(owner.replace(/^Job (.+)-\d+$/, 'CronJob $1'));
-    return isEnding && !hasEnded(pod) && site.isOnline(stringAt(pod, 'spec', 'nodeName'));
+    return isEnding && !hasEnded(pod) && site.isOnline(pod.spec?.nodeName ?? '');
   });
   return wereGone && !runs;
 }

@@ -6,7 +6,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { objectAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { keyOf, refIn, resources, splitKey } from '../../../kubernetes/client/object-ref.ts';
 import { perform, removalOf } from '../../../kubernetes/client/writes.ts';
@@ -127,7 +127,7 @@ async function releaseAddedClaims({ client }: Options, set: Snapshots, failed: M
   );
   for (const claim of items.filter((one) => added.includes(keyOf(one)))) {
     const volume = await client.find(
-      refIn(resources.persistentVolumes, { name: stringAt(claim, 'spec', 'volumeName') }),
+      refIn(resources.persistentVolumes, { name: claim.spec?.volumeName ?? '' }),
     );
     const isOwn = volume !== null && claimOf(volume)?.uid === claim.metadata.uid;
     // A repair may begin to use a claim that is older than the snapshots of its stopped predecessor.

@@ -7,8 +7,9 @@ import { createHash } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
 import * as z from 'zod';
 import { defineRecord } from '../../../base/records/record.ts';
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ApiObject, ObjectLike } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ConfigMap } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { stringifyJson } from '../../../kubernetes/api/schemas/json-text.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { writeIfUnchanged } from '../../../kubernetes/client/object-records.ts';
@@ -49,17 +50,17 @@ export const releasePartRecord = defineRecord({
 });
 
 /** Null if there is no state, or one that this version cannot read. */
-export function trialStateIn(object: ApiObject | null): TrialState | null {
-  return decodeState(stringAt(object, 'data', 'state'));
+export function trialStateIn(object: ObjectLike<ConfigMap> | null): TrialState | null {
+  return decodeState(object?.data?.state ?? '');
 }
 
 /** Whether a later version of Trivet has written the state. This version must then leave the list alone. */
-export function isOfLaterVersion(object: ApiObject | null): boolean {
-  return hasLaterFormat(stringAt(object, 'data', 'state'));
+export function isOfLaterVersion(object: ObjectLike<ConfigMap> | null): boolean {
+  return hasLaterFormat(object?.data?.state ?? '');
 }
 
 /** Returns a clause with the remedy if there is a state that this version cannot read; otherwise null. */
-export function explainUnreadable(object: ApiObject | null): string | null {
+export function explainUnreadable(object: ObjectLike<ConfigMap> | null): string | null {
   if (object === null || trialStateIn(object) !== null) return null;
   if (isOfLaterVersion(object))
     return 'a newer version of Trivet manages the releases: ask a machine that runs it';
@@ -104,11 +105,11 @@ function imagesIn(value: unknown): readonly string[] {
 export async function writeTrial(
   client: ApiClient,
   inventory: string,
-  before: ApiObject | null,
+  before: ObjectLike<ConfigMap> | null,
   state: TrialState,
 ): Promise<ApiObject> {
   const data = {
-    ...objectAt(before, 'data'),
+    ...before?.data,
     state: encodeState(state),
     verdicts: verdictsRecord.encode(verdictsOf(state)),
     images: [...new Set(keptReleases(state).flatMap(({ images }) => images))].join('\n'),

@@ -1,12 +1,12 @@
 /** A task is a Job of a release, or a Job or Pod that is a hook. Only tasks count as changing data. Pure. */
 
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { booleanAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ApiObject, ObjectLike } from '../../../kubernetes/api/objects/object-bytes.ts';
+import type { Job } from '../../../kubernetes/api/schemas/generated/types/api-batch-v1.ts';
 import type { ObjectRef } from '../../../kubernetes/client/object-ref.ts';
-import { endOf, isTask } from '../hooks/plan-hook.ts';
+import { isTask } from '../hooks/plan-hook.ts';
 import type { Release } from '../hooks/plan-releases.ts';
 import { type InventoryContent, releasesIn, runsIn } from '../inventory.ts';
-import { isJob, nameRun, runOf } from '../job-runs.ts';
+import { endOf, isJob, nameRun, runOf } from '../job-runs.ts';
 import { isPartOf, type WantedObject } from '../plan-manifests.ts';
 
 export interface ListedTask {
@@ -59,5 +59,5 @@ export function taskState({ run, recorded }: ListedTask, live: ApiObject | null)
   if (!runOf(live).includes(run)) return 'waiting';
   const end = endOf(live);
   if (end !== null) return end.hasFailed ? 'failed' : 'succeeded';
-  return booleanAt(live, 'spec', 'suspend') ? 'suspended' : 'active';
+  return (live as ObjectLike<Job>).spec?.suspend ? 'suspended' : 'active';
 }

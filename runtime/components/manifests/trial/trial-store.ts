@@ -4,8 +4,8 @@ import { isDeepStrictEqual } from 'node:util';
 import { randomBytes } from '../../../base/host/random.ts';
 import type { Log } from '../../../base/logging/log.ts';
 import { compareImages } from '../../../cluster/backup/saved-release.ts';
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ApiObject, ObjectLike } from '../../../kubernetes/api/objects/object-bytes.ts';
+import type { ConfigMap } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { inventoryRef } from '../inventory.ts';
 import type { ManifestList } from '../manifest-list.ts';
 import type { KeeperOptions } from '../manifests-keeper.ts';
@@ -50,7 +50,7 @@ const maxKeptTitles = 10;
 export class TrialStore {
   readonly #options: StoreOptions;
   readonly #log: Log;
-  #object: ApiObject | null = null;
+  #object: ObjectLike<ConfigMap> | null = null;
   #stored: TrialState | null = null;
   /** The stored state with newer timers. */
   #state: TrialState | null = null;
@@ -67,9 +67,9 @@ export class TrialStore {
   /** Creates the state if there is none. Returns null if a later version of Trivet manages the list. */
   async read(offer: Offer): Promise<TrialState | null> {
     const { client, inventory, site } = this.#options;
-    const known = stringAt(this.#object, 'data', 'state');
+    const known = this.#object?.data?.state;
     this.#object = await client.find(trialRef(inventory));
-    if (this.#state !== null && known === stringAt(this.#object, 'data', 'state')) return this.#state;
+    if (this.#state !== null && known === this.#object?.data?.state) return this.#state;
     this.#state = null;
     if (isOfLaterVersion(this.#object)) return null;
     const damage = explainUnreadable(this.#object);
@@ -86,7 +86,7 @@ export class TrialStore {
       await this.#takeOver(stored, offer);
       return this.#state;
     }
-    const origin = stringAt(await client.find(inventoryRef(inventory)), 'data', 'origin');
+    const origin = (await client.find(inventoryRef(inventory)))?.data?.origin ?? '';
     const earlier = origin !== offer.list.origin && (await this.#options.restarts?.earlier());
     const first = earlier ? { list: earlier, release: recordOf(earlier) } : offer;
     // No update leads to an older image, so this is a backup of a version without trials.

@@ -6,6 +6,7 @@
 import * as z from 'zod';
 import { defineRecord } from '../../../base/records/record.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import type { ConfigMap } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { decodeFromOrNull, entryFor } from '../../../kubernetes/client/object-records.ts';
 import type { ObjectRef } from '../../../kubernetes/client/object-ref.ts';
@@ -58,7 +59,7 @@ export const trialRequestRecord = defineRecord({
   whenDamaged: 'useEmpty',
 });
 
-export function trialRef(inventory: string): ObjectRef {
+export function trialRef(inventory: string): ObjectRef<ConfigMap> {
   return inventoryRef(`trial.${inventory}`);
 }
 

@@ -2,11 +2,13 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { booleanAt, numberAt, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { objectAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type {
   DaemonSet,
+  DaemonSetStatus,
   Deployment,
   StatefulSet,
+  StatefulSetStatus,
 } from '../../../kubernetes/api/schemas/generated/types/api-apps-v1.ts';
 import type { Job } from '../../../kubernetes/api/schemas/generated/types/api-batch-v1.ts';
 import type { ContainerStatus, Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
@@ -40,10 +42,19 @@ export function workloadsBySubject({
 
 /** Grows when a pod is replaced, and again when the replacement is ready. */
 export function progressOf(workload: Workload): number {
-  const count = (name: string): number => numberAt(workload, 'status', name);
-  if (count('observedGeneration') < numberAt(workload, 'metadata', 'generation')) return 0;
-  const updated = count('updatedReplicas') + count('updatedNumberScheduled');
-  return 2 * updated + count('readyReplicas') + count('numberReady');
+  const { isObserved, updated, ready } = countsOf(workload);
+  return isObserved ? 2 * updated + ready : 0;
+}
+
+/** A DaemonSet has other names for its numbers of pods. */
+function countsOf({ metadata, spec, status }: Workload) {
+  const counts = (status ?? {}) as Partial<StatefulSetStatus & DaemonSetStatus>;
+  return {
+    isObserved: (counts.observedGeneration ?? 0) >= (metadata?.generation ?? 0),
+    wanted: (spec as Deployment['spec'])?.replicas ?? counts.desiredNumberScheduled ?? 0,
+    updated: counts.updatedReplicas ?? counts.updatedNumberScheduled ?? 0,
+    ready: counts.readyReplicas ?? counts.numberReady ?? 0,
+  };
 }
 
 /** Returns the subjects of the workloads that get other pods. */
@@ -63,18 +74,17 @@ export function changedWorkloads(
 
 /** Whether no pod of the newest template is ready. Old pods count while a set keeps them all. */
 export function isUnproven(kind: string, workload: Workload, pods: readonly Pod[]): boolean {
-  const count = (name: string): number => numberAt(workload, 'status', name);
-  const wanted = numberAt(workload, 'spec', 'replicas') + count('desiredNumberScheduled');
-  if (wanted === 0 || booleanAt(workload, 'spec', 'paused')) return false;
-  if (count('observedGeneration') < numberAt(workload, 'metadata', 'generation')) return true;
-  if (kind === 'Deployment') return count('readyReplicas') <= count('replicas') - count('updatedReplicas');
+  const counts = countsOf(workload);
+  const { spec, status } = workload as Deployment;
+  if (counts.wanted === 0 || spec?.paused) return false;
+  if (!counts.isObserved) return true;
+  if (kind === 'Deployment') return counts.ready <= (status?.replicas ?? 0) - counts.updated;
   const ready = pods.filter(isReady);
-  if (count('updatedReplicas') + count('updatedNumberScheduled') === 0) return ready.length === 0;
-  const labelOf = (pod: Pod, name: string): string => stringAt(pod, 'metadata', 'labels', name);
+  if (counts.updated === 0) return ready.length === 0;
+  const labelOf = (pod: Pod, name: string): string => pod.metadata?.labels?.[name] ?? '';
+  const revision = (workload as StatefulSet).status?.updateRevision ?? '';
   if (kind === 'StatefulSet')
-    return !ready.some(
-      (pod) => labelOf(pod, 'controller-revision-hash') === stringAt(workload, 'status', 'updateRevision'),
-    );
+    return !ready.some((pod) => labelOf(pod, 'controller-revision-hash') === revision);
   const newestIn = (some: readonly Pod[]) =>
     Math.max(...some.map((pod) => Number(labelOf(pod, 'pod-template-generation'))));
   return newestIn(ready) < newestIn(pods);

@@ -1,6 +1,8 @@
 /** Finds the claims that a release gives to a new program, or to a program with a new key. Pure. */
-import type { ApiObject } from '../../../../kubernetes/api/objects/object-bytes.ts';
-import { isSet, listAt, objectAt, textEntriesAt } from '../../../../kubernetes/api/objects/read-path.ts';
+
+import type { ApiObject, ObjectLike } from '../../../../kubernetes/api/objects/object-bytes.ts';
+import { listAt, objectAt, textEntriesAt } from '../../../../kubernetes/api/objects/read-path.ts';
+import type { PersistentVolumeClaim } from '../../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { keyOf } from '../../../../kubernetes/client/object-ref.ts';
 import { optOutAdvice, wantsSnapshots } from '../../../../kubernetes/controllers/volumes/copy-marks.ts';
 import { podSpecOf, writtenClaims } from '../../../../kubernetes/controllers/writers/claim-use.ts';
@@ -22,7 +24,7 @@ const scriptName = /\.(sh|bash|py|[cm]?js|ts|php|rb|pl|lua|sql|jar)$/;
 export function planHandovers(
   before: readonly ApiObject[],
   after: readonly ApiObject[],
-  claims: readonly ApiObject[],
+  claims: readonly ObjectLike<PersistentVolumeClaim>[],
 ): readonly Handover[] {
   const [earlier, later] = [writersIn(before), writersIn(after)];
   const rekeyed = new Set([
@@ -32,7 +34,7 @@ export function planHandovers(
   return claims.flatMap((object): Handover[] => {
     const claim = keyOf(object);
     const programs = earlier.filter(({ writes }) => writes(claim)).map(({ program }) => program);
-    if (programs.length === 0 || !isSet(object, 'spec', 'volumeName')) return [];
+    if (programs.length === 0 || !object.spec?.volumeName) return [];
     const writers = later.filter(({ writes }) => writes(claim));
     const isNew = ({ program }: Writer): boolean => !programs.includes(program);
     const changed = writers.filter((one) => isNew(one) || rekeyed.has(one.subject));
