@@ -117,8 +117,7 @@ async function* regroup(chunks: AsyncIterable<Buffer>): AsyncGenerator<Piece> {
 }
 
 function readFailure(name: string, cause: NodeJS.ErrnoException): BuildError {
-  const isDamage =
-    cause.code?.startsWith('ZSTD_') || cause.code === 'Z_BUF_ERROR' || /end of file/.test(cause.message);
+  const isDamage = cause.code?.startsWith('ZSTD_');
   const what = isDamage ? 'is damaged or was cut short' : 'cannot be read';
   return new BuildError(
     'damaged-input',

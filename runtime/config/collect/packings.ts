@@ -26,6 +26,8 @@ interface Packing {
 }
 
 const options = { maxOutputLength: userDataLimitBytes };
+const unpackZstd = (bytes: Uint8Array) =>
+  zstdDecompressSync(bytes, { ...options, rejectGarbageAfterEnd: true });
 const packings: readonly Packing[] = [
   { name: 'gzip', start: [0x1f, 0x8b], unpack: (bytes) => gunzipSync(bytes, options) },
   { name: 'zstd', start: [0x28, 0xb5, 0x2f, 0xfd], unpack: unpackZstd },
@@ -56,29 +58,6 @@ export function unpack(bytes: Uint8Array): Unpacked {
     }
   }
   return { kind: 'content', bytes: content };
-}
-
-/** The result of zlib's functions with the option `info`. `bytesWritten` counts the input that was used. */
-interface Frame {
-  readonly buffer: Buffer;
-  readonly engine: { readonly bytesWritten: number };
-}
-
-/** Unpacks frame by frame, because Node stops after the first frame without an error. */
-function unpackZstd(bytes: Uint8Array): Uint8Array {
-  const parts: Buffer[] = [];
-  for (let at = 0, size = 0; at < bytes.length;) {
-    const { buffer, engine } = zstdDecompressSync(bytes.subarray(at), {
-      ...options,
-      info: true,
-    }) as unknown as Frame;
-    at += engine.bytesWritten;
-    size += buffer.length;
-    if (engine.bytesWritten === 0 || size > userDataLimitBytes) throw new Error('damaged or too large');
-    // Copy the bytes, because even a tiny result holds on to a large buffer.
-    parts.push(Buffer.from(buffer));
-  }
-  return Buffer.concat(parts);
 }
 
 function packingOf(content: Uint8Array): Packing | undefined {
