@@ -6,6 +6,7 @@
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
 import { oneLine, writeUnfiltered } from '../../runtime/base/terminal-output.ts';
+import type { Input } from '../../runtime/cli/words/command.ts';
 import {
   type ArchitectureName,
   architectureNames,
@@ -23,17 +24,7 @@ import { writeRelinkKit } from '../builder/binary/relink/relink-kit.ts';
 import { type Apt, openApt, updateLists } from '../builder/packages/apt.ts';
 import { noSecurityWarning } from '../builder/packages/lists.ts';
 import { hostArchitecture } from '../builder/tools/tools.ts';
-
-export interface BinaryCommandOptions {
-  /** Names separated by commas. Default: the architecture of the build host. */
-  readonly arch: string | undefined;
-  readonly out: string;
-  /** Whether to also write an archive with which anybody can link the executable again. */
-  readonly relinkKit: boolean;
-  /** Whether to also write an archive with the container engine, for machines without an image of Trivet. */
-  readonly engine: boolean;
-  readonly json: boolean;
-}
+import { applyMirrorOptions } from './mirror-options.ts';
 
 interface BuiltExecutable {
   readonly architecture: string;
@@ -45,8 +36,10 @@ interface BuiltExecutable {
 }
 
 /** Writes `OUT/trivet-ARCH` for each architecture, and prints path and size. */
-export async function binaryCommand(options: BinaryCommandOptions): Promise<void> {
-  const names = parseArchitectures(options.arch ?? hostArchitecture.name);
+export async function binaryCommand(input: Input): Promise<void> {
+  applyMirrorOptions(input);
+  const out = input.text('out') ?? '';
+  const names = parseArchitectures(input.text('arch') ?? hostArchitecture.name);
   const announce = process.stderr.isTTY
     ? (line: string) => writeUnfiltered(process.stderr, `${oneLine(line)}\r`)
     : undefined;
@@ -65,17 +58,17 @@ export async function binaryCommand(options: BinaryCommandOptions): Promise<void
       progress,
       withInstaller: true,
     });
-    const file = path.join(options.out, `trivet-${name}`);
+    const file = path.join(out, `trivet-${name}`);
     await placeBinary(built.file, file);
     const sizeBytes = (await stat(file)).size;
     const relinkKit = `${file}.relink.tar.gz`;
-    if (options.relinkKit) {
+    if (input.flag('relinkKit')) {
       await progress.stage(`${name} relink kit`, () =>
         writeRelinkKit({ architecture, executable: built, cache, output: relinkKit }),
       );
     }
-    const engine = path.join(options.out, `trivet-engine-${name}.tar.gz`);
-    if (options.engine) {
+    const engine = path.join(out, `trivet-engine-${name}.tar.gz`);
+    if (input.flag('engine')) {
       await progress.stage(`${name} engine`, () =>
         writeEngineArchive({ architecture, cache, output: engine }),
       );
@@ -85,12 +78,12 @@ export async function binaryCommand(options: BinaryCommandOptions): Promise<void
       file,
       sizeBytes,
       node: built.nodeVersion,
-      ...(options.relinkKit ? { relinkKit } : {}),
-      ...(options.engine ? { engine } : {}),
+      ...(input.flag('relinkKit') ? { relinkKit } : {}),
+      ...(input.flag('engine') ? { engine } : {}),
     });
   }
   const seconds = progress.totalSeconds;
-  if (options.json) {
+  if (input.flag('json')) {
     process.stdout.write(`${JSON.stringify({ executables, stages: progress.times, seconds }, null, 2)}\n`);
     return;
   }

@@ -4,6 +4,7 @@
  */
 
 import { readFileSync } from 'node:fs';
+import type { Input } from '../../runtime/cli/words/command.ts';
 import { directoryOfOperators } from '../../runtime/cluster/operator/operator-key.ts';
 import { dnsLabelSchema } from '../../runtime/config/schema.ts';
 import { BuildError } from '../base/build-error.ts';
@@ -26,16 +27,7 @@ import { BootAccess } from './boot-access.ts';
 import { readKeptMachines, recordMachines, stampImage } from './boot-directory.ts';
 import { publishPorts } from './boot-ports.ts';
 import { BootSite } from './boot-site.ts';
-import { type BootOptions, planBoot, planTiming } from './plan-boot.ts';
-
-export interface BootCommandOptions extends Omit<BootOptions, 'nodes'> {
-  readonly image: string;
-  /** As given on the command line. */
-  readonly nodes: string | undefined;
-  readonly memory: string | undefined;
-  readonly directory: string | undefined;
-  readonly json: boolean;
-}
+import { planBoot, planTiming } from './plan-boot.ts';
 
 /** The running machines, and the ways to them. */
 interface RunningMachines {
@@ -56,16 +48,23 @@ const maxMemoryMebibytes = 65_536;
 const overheadMebibytes = 200;
 
 /** Runs until Ctrl-C. Rejects if the machines cannot be started, or when all of them have crashed. */
-export async function bootCommand(options: BootCommandOptions): Promise<void> {
-  const wanted = readNumber('--nodes', options.nodes, defaultNodes, [1, maxNodes]);
-  const memoryMebibytes = readNumber('--memory', options.memory, defaultMemoryMebibytes, [
+export async function bootCommand(input: Input): Promise<void> {
+  const [directory, json] = [input.text('dir'), input.flag('json')];
+  const options = {
+    direct: input.flag('direct'),
+    online: input.flag('online'),
+    disk: input.text('disk'),
+    publish: input.texts('publish'),
+  };
+  const wanted = readNumber('--nodes', input.text('nodes'), defaultNodes, [1, maxNodes]);
+  const memoryMebibytes = readNumber('--memory', input.text('memory'), defaultMemoryMebibytes, [
     minMemoryMebibytes,
     maxMemoryMebibytes,
   ]);
-  const image = openImage(options.image);
-  const images = options.directory === undefined ? [] : [...readKeptMachines(options.directory, image.file)];
+  const image = openImage(input.args[0] ?? '');
+  const images = directory === undefined ? [] : [...readKeptMachines(directory, image.file)];
   const kept = images.length;
-  const nodes = kept > 0 && options.nodes === undefined ? kept : Math.max(wanted, kept);
+  const nodes = kept > 0 && input.text('nodes') === undefined ? kept : Math.max(wanted, kept);
   const recipe = readRecipeBeside(image.file);
   const accelerator = acceleratorFor(boardOf(image.architecture), await detectAccelerator());
   const timing = planTiming({ ...options, nodes }, image, recipe, accelerator);
@@ -79,9 +78,9 @@ export async function bootCommand(options: BootCommandOptions): Promise<void> {
   const lab = Lab.open({
     image,
     memoryMebibytes,
-    direct: options.direct,
+    direct: input.flag('direct'),
     isResumed: kept > 0,
-    ...(options.directory === undefined ? {} : { directory: options.directory }),
+    ...(directory === undefined ? {} : { directory }),
   });
   const start = async (file: string, expected: number) => {
     const own = openImage(file);
@@ -115,13 +114,13 @@ export async function bootCommand(options: BootCommandOptions): Promise<void> {
     const access = new BootAccess(lab, gateway, { name: machines.name, apiPort, keys });
     const floating = { address: floatingAddress, ...gateway.floating };
     const site = { lab, machines, access, floating, ports: published.ports };
-    (options.json ? process.stderr : process.stdout).write(`${[...resumed, ...plan.notices].join('\n')}\n\n`);
-    if (!options.json) process.stdout.write(describe(site));
-    await follow(site, options.json, interrupted);
+    (json ? process.stderr : process.stdout).write(`${[...resumed, ...plan.notices].join('\n')}\n\n`);
+    if (!json) process.stdout.write(describe(site));
+    await follow(site, json, interrupted);
   } finally {
     await lab.close();
   }
-  if (!options.json) process.stdout.write('\nAll machines are off.\n');
+  if (!json) process.stdout.write('\nAll machines are off.\n');
 }
 
 function readNumber(

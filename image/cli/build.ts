@@ -4,6 +4,7 @@ import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { type ExtraFormat, extraFormats } from '../../runtime/base/formats/names.ts';
 import { oneLine, writeUnfiltered } from '../../runtime/base/terminal-output.ts';
+import type { Input } from '../../runtime/cli/words/command.ts';
 import type { ArchitectureName } from '../base/architecture.ts';
 import { BuildError } from '../base/build-error.ts';
 import { openCache } from '../base/cache/cache.ts';
@@ -14,40 +15,27 @@ import { findRecipe } from '../builder/recipe/find-recipe.ts';
 import { readRecipe } from '../builder/recipe/parse.ts';
 import { type BuildReport, formatReport } from '../builder/report.ts';
 import { keepOutOfGit } from '../builder/secrets/keep-out-of-git.ts';
-import type { KeyOptions } from '../builder/signing/build-keys.ts';
+import { keyPlaceOf } from '../builder/signing/build-keys.ts';
+import { applyMirrorOptions } from './mirror-options.ts';
 
-export interface BuildCommandOptions extends KeyOptions {
-  readonly recipe: string;
-  readonly out: string | undefined;
-  /** The recipe's architectures to build, separated by commas; default: all of them. */
-  readonly arch: string | undefined;
-  readonly lock: string | undefined;
-  readonly previous: string | undefined;
-  readonly inputs: string | undefined;
-  readonly exportInputs: string | undefined;
-  readonly offline: boolean;
-  readonly format: string | undefined;
-  readonly quick: boolean;
-  readonly local?: boolean;
-  readonly json: boolean;
-}
-
-export async function buildCommand(words: BuildCommandOptions): Promise<void> {
-  const options = { ...words, recipe: findRecipe(words.recipe) };
-  const name = path.basename(options.recipe).replace(/\.ya?ml$/, '');
-  const outputDirectory = options.out ?? path.join('out', name);
-  if (options.local) return await buildLocal(options, path.join(outputDirectory, 'local'));
+export async function buildCommand(input: Input): Promise<void> {
+  applyMirrorOptions(input);
+  const recipe = findRecipe(input.args[0] ?? '');
+  const [format, exportDirectory] = [input.text('format'), input.text('exportInputs')];
+  const name = path.basename(recipe).replace(/\.ya?ml$/, '');
+  const outputDirectory = input.text('out') ?? path.join('out', name);
+  if (input.flag('local')) return await buildLocal(recipe, input, path.join(outputDirectory, 'local'));
   // Standard output is reserved for the report, so progress goes to standard error.
   const announce = process.stderr.isTTY
     ? (line: string) => writeUnfiltered(process.stderr, `${oneLine(line)}\r`)
     : undefined;
-  const formats = options.format === undefined ? null : parseFormats(options.format);
-  const architectures = await chooseArchitectures(options);
-  if (options.exportInputs !== undefined)
-    await mkdir(options.exportInputs, { recursive: true }).catch(({ code }: NodeJS.ErrnoException) => {
+  const formats = format === undefined ? null : parseFormats(format);
+  const architectures = await chooseArchitectures(recipe, input);
+  if (exportDirectory !== undefined)
+    await mkdir(exportDirectory, { recursive: true }).catch(({ code }: NodeJS.ErrnoException) => {
       throw new BuildError(
         'directory',
-        `--export-inputs ${options.exportInputs}: the folder cannot be created (${code}). Choose another one.`,
+        `--export-inputs ${exportDirectory}: the folder cannot be created (${code}). Choose another one.`,
       );
     });
   for (const architecture of architectures.chosen) {
@@ -57,24 +45,24 @@ export async function buildCommand(words: BuildCommandOptions): Promise<void> {
     if (architectures.chosen.length > 1) process.stderr.write(`${architecture}\n`);
     const progress = new Progress((line) => process.stderr.write(`${line}\n`), announce);
     const report = await buildImage({
-      recipeFile: options.recipe,
+      recipeFile: recipe,
       architecture,
       outputDirectory: directory,
-      lockFile: options.lock ?? null,
-      previousFile: options.previous,
-      inputsDirectory: options.inputs,
-      exportDirectory: options.exportInputs,
-      offline: options.offline,
-      keys: options.keys,
-      fromKeys: options.fromKeys,
-      isPlain: options.isPlain,
+      lockFile: input.text('lock') ?? null,
+      previousFile: input.text('previous'),
+      inputsDirectory: input.text('inputs'),
+      exportDirectory,
+      offline: input.flag('offline'),
+      keys: keyPlaceOf(input.text('keys'), input.flag('development')),
+      fromKeys: keyPlaceOf(input.text('fromKeys'), input.flag('fromDevelopment')),
+      isPlain: input.flag('plain'),
       formats,
-      isQuick: options.quick,
+      isQuick: input.flag('quick'),
       progress,
     });
     // The images have the cluster's secret, and the default folder is usually in the project's repository.
-    if (options.out === undefined) keepOutOfGit(outputDirectory);
-    if (options.json) process.stdout.write(`${JSON.stringify(report, null, 2)}\n`);
+    if (input.text('out') === undefined) keepOutOfGit(outputDirectory);
+    if (input.flag('json')) process.stdout.write(`${JSON.stringify(report, null, 2)}\n`);
     else if ('slot' in report) {
       process.stdout.write(formatReport(report, directory));
       process.stderr.write(suggestNext(directory, report.files));
@@ -85,11 +73,12 @@ export async function buildCommand(words: BuildCommandOptions): Promise<void> {
   }
 }
 
-async function buildLocal({ recipe, out, json }: BuildCommandOptions, directory: string): Promise<void> {
+async function buildLocal(recipe: string, input: Input, directory: string): Promise<void> {
+  const json = input.flag('json');
   const { readLocalRecipe } = await import('../local/up/read-local-recipe.ts');
   const { writeLocalUpdate } = await import('../local/up/slots/pack-version.ts');
   const update = await writeLocalUpdate(await readLocalRecipe(openCache(), recipe), directory);
-  if (out === undefined) keepOutOfGit(directory);
+  if (input.text('out') === undefined) keepOutOfGit(directory);
   process.stdout.write(`${json ? JSON.stringify({ update }, null, 2) : update}\n`);
   if (!json) process.stderr.write(`\nInstall it:  trivet update install ${update} --all\n`);
 }
@@ -103,18 +92,21 @@ function suggestNext(directory: string, { raw, zst, iso }: BuildReport['files'])
   return `\nTry it:    trivet boot ${at(raw)}\nWrite it:  trivet flash ${at(iso ?? zst)}\n`;
 }
 
-async function chooseArchitectures({ recipe, arch, lock }: BuildCommandOptions): Promise<{
+async function chooseArchitectures(
+  recipe: string,
+  input: Input,
+): Promise<{
   readonly all: readonly ArchitectureName[];
   readonly chosen: readonly ArchitectureName[];
 }> {
   const all = (await readRecipe(recipe)).recipe.architecture;
-  const wanted = arch === undefined ? all : arch.split(',');
+  const wanted = input.text('arch')?.split(',') ?? all;
   const unknown = wanted.find((name) => !all.some((own) => own === name));
   if (unknown !== undefined) {
     throw new BuildError('usage', `--arch ${unknown}: the recipe ${recipe} is for ${all.join(' and ')}.`);
   }
   const chosen = all.filter((name) => wanted.includes(name));
-  if (lock !== undefined && chosen.length > 1) {
+  if (input.text('lock') !== undefined && chosen.length > 1) {
     throw new BuildError('usage', `--lock works for one image only: add --arch ${all.join(' or --arch ')}.`);
   }
   return { all, chosen };

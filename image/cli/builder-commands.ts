@@ -3,9 +3,7 @@
 import type { Command } from '../../runtime/cli/words/command.ts';
 import { onlyFor } from '../../runtime/cli/words/operations.ts';
 import { withRule } from '../../runtime/cli/words/option-rules.ts';
-import type { KeyPlace } from '../builder/signing/build-keys.ts';
 import { fleetCommand } from './fleet-commands.ts';
-import type { GivenSettings } from './given-settings.ts';
 import { prepareInstaller } from './installer-commands.ts';
 import { applyMirrorOptions, lockOptions, mirrorOptions } from './mirror-options.ts';
 import { sourceCommands } from './source-commands.ts';
@@ -13,27 +11,6 @@ import { sourceCommands } from './source-commands.ts';
 const json = ['--json', 'Print JSON'] as const;
 const previous =
   'Report what an update from this version refuses and deletes. FILE is its .recipe.yaml, image or recipe';
-/** The options of `trivet flash` with settings for the machine. */
-const settingNames: readonly (keyof GivenSettings)[] = [
-  'cluster',
-  'secret',
-  'token',
-  'name',
-  'address',
-  'gateway',
-  'dns',
-  'ntp',
-  'wifi',
-  'wifiPassword',
-  'wifiCountry',
-  'proxy',
-  'proxyBypass',
-];
-
-function keyPlaceOf(directory: string | undefined, isDevelopment: boolean): KeyPlace | undefined {
-  if (isDevelopment) return 'development';
-  return directory === undefined ? undefined : { directory };
-}
 
 export const builderCommands: readonly Command[] = [
   {
@@ -71,19 +48,7 @@ export const builderCommands: readonly Command[] = [
       'trivet recipe show kitchen.yaml',
     ],
     place: 'workstation',
-    run: async (input) => {
-      const [action = '', ...recipes] = input.args;
-      const base = input.text('extends') ?? '';
-      return (await import('./recipe.ts')).recipeCommand({
-        action,
-        recipes,
-        base,
-        architecture: input.text('arch'),
-        previous: input.text('previous'),
-        showsSecrets: input.flag('secrets'),
-        json: input.flag('json'),
-      });
-    },
+    run: async (input) => (await import('./recipe.ts')).recipeCommand(input),
   },
   {
     name: 'build',
@@ -155,26 +120,7 @@ export const builderCommands: readonly Command[] = [
     ],
     examples: ['trivet build kitchen.yaml', 'trivet build cloud-x86_64 --format qcow2,vmdk --keys keys'],
     place: 'workstation',
-    run: async (input) => {
-      applyMirrorOptions(input);
-      return (await import('./build.ts')).buildCommand({
-        recipe: input.args[0] ?? '',
-        out: input.text('out'),
-        arch: input.text('arch'),
-        lock: input.text('lock'),
-        previous: input.text('previous'),
-        inputs: input.text('inputs'),
-        local: input.flag('local'),
-        quick: input.flag('quick'),
-        exportInputs: input.text('exportInputs'),
-        offline: input.flag('offline'),
-        keys: keyPlaceOf(input.text('keys'), input.flag('development')),
-        fromKeys: keyPlaceOf(input.text('fromKeys'), input.flag('fromDevelopment')),
-        isPlain: input.flag('plain'),
-        format: input.text('format'),
-        json: input.flag('json'),
-      });
-    },
+    run: async (input) => (await import('./build.ts')).buildCommand(input),
   },
   {
     name: 'boot',
@@ -202,20 +148,7 @@ export const builderCommands: readonly Command[] = [
     ],
     examples: ['trivet boot out/kitchen/trivet-kitchen-0.6.0.raw --nodes 1 --online --publish 8080:30080'],
     place: 'workstation',
-    run: async (input) => {
-      const { bootCommand } = await import('./boot.ts');
-      return bootCommand({
-        image: input.args[0] ?? '',
-        nodes: input.text('nodes'),
-        memory: input.text('memory'),
-        disk: input.text('disk'),
-        online: input.flag('online'),
-        publish: input.texts('publish'),
-        direct: input.flag('direct'),
-        directory: input.text('dir'),
-        json: input.flag('json'),
-      });
-    },
+    run: async (input) => (await import('./boot.ts')).bootCommand(input),
   },
   {
     name: 'flash',
@@ -277,30 +210,7 @@ export const builderCommands: readonly Command[] = [
       'ssh builder cat image.raw.zst | trivet flash - /dev/sdb --yes',
     ],
     place: 'workstation',
-    run: async (input) => {
-      const { flashCommand } = await import('./flash.ts');
-      const [image = '', device] = input.args;
-      return flashCommand({
-        image,
-        device,
-        config: input.text('config'),
-        machine: input.text('machine'),
-        given: {
-          ...Object.fromEntries(
-            settingNames.flatMap((name) => {
-              const value = input.text(name);
-              return value === undefined ? [] : [[name, value]];
-            }),
-          ),
-          ...(input.flag('witness') && { witness: 'yes' }),
-        },
-        yes: input.flag('yes'),
-        force: input.flag('force'),
-        create: input.flag('create'),
-        size: input.text('size'),
-        json: input.flag('json'),
-      });
-    },
+    run: async (input) => (await import('./flash.ts')).flashCommand(input),
   },
   {
     name: 'factory',
@@ -368,24 +278,7 @@ export const builderCommands: readonly Command[] = [
       'trivet factory verify batch-1 --key factory.key',
     ],
     place: 'workstation',
-    run: async (input) => {
-      const [action = '', target] = input.args;
-      return (await import('./factory.ts')).factoryCommand({
-        action,
-        target,
-        json: input.flag('json'),
-        count: input.text('count'),
-        out: input.text('out'),
-        key: input.text('key'),
-        keys: keyPlaceOf(input.text('keys'), input.flag('development')),
-        prefix: input.text('prefix'),
-        first: input.text('first'),
-        sites: input.text('sites'),
-        fleet: input.text('fleet'),
-        serials: input.text('serials'),
-        machines: input.text('machines'),
-      });
-    },
+    run: async (input) => (await import('./factory.ts')).factoryCommand(input),
   },
   prepareInstaller,
   ...sourceCommands,
@@ -398,11 +291,7 @@ export const builderCommands: readonly Command[] = [
     options: [['--files', 'Show every file of the root file system with its origin'], json],
     examples: ['trivet inspect image.raw.zst --files'],
     place: 'workstation',
-    run: async (input) =>
-      (await import('./inspect.ts')).inspectCommand(input.args[0] ?? '', {
-        files: input.flag('files'),
-        json: input.flag('json'),
-      }),
+    run: async (input) => (await import('./inspect.ts')).inspectCommand(input),
   },
   {
     name: 'verify',
@@ -424,16 +313,7 @@ export const builderCommands: readonly Command[] = [
     ],
     examples: ['trivet verify image.raw.zst --keys keys'],
     place: 'workstation',
-    run: async (input) => {
-      applyMirrorOptions(input);
-      return (await import('./verify.ts')).verifyCommand(input.args[0] ?? '', {
-        inputs: input.text('inputs'),
-        rebuild: input.flag('rebuild'),
-        keys: input.text('keys'),
-        publicKey: input.text('publicKey'),
-        json: input.flag('json'),
-      });
-    },
+    run: async (input) => (await import('./verify.ts')).verifyCommand(input),
   },
   {
     name: 'outdated',
@@ -478,15 +358,6 @@ Exit codes: 0 all packages are current, 1 the check failed, 2 wrong usage, 3 sec
     ],
     examples: ['trivet binary --arch arm64'],
     place: 'workstation',
-    run: async (input) => {
-      applyMirrorOptions(input);
-      return (await import('./binary.ts')).binaryCommand({
-        arch: input.text('arch'),
-        out: input.text('out') ?? '',
-        relinkKit: input.flag('relinkKit'),
-        engine: input.flag('engine'),
-        json: input.flag('json'),
-      });
-    },
+    run: async (input) => (await import('./binary.ts')).binaryCommand(input),
   },
 ];

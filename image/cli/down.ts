@@ -1,21 +1,21 @@
 /** `trivet down`: removes clusters of `trivet up`. */
+
 import path from 'node:path';
+import type { Input } from '../../runtime/cli/words/command.ts';
 import { clustersDirectory, listClusters, readClusterName } from '../local/up/cluster-record.ts';
 import { lockClusters, removeCluster } from '../local/up/remove-cluster.ts';
 import { useOwnHome } from '../local/up/user-kubeconfig.ts';
 
 /** Succeeds also if there is no such cluster, so that scripts can always end with this command. */
-export async function downCommand(options: {
-  readonly name: string | undefined;
-  readonly all: boolean;
-}): Promise<void> {
-  const wanted = readClusterName(options.name);
+export async function downCommand(input: Input): Promise<void> {
+  const wanted = readClusterName(input.text('name'));
   useOwnHome();
-  const chosen = (): readonly string[] => listClusters().filter((name) => options.all || name === wanted);
+  const chosen = (): readonly string[] =>
+    listClusters().filter((name) => input.flag('all') || name === wanted);
   if (chosen().length === 0) {
     const others = listClusters();
     const sentences = [
-      options.all ? 'There is no cluster.' : `There is no cluster ${wanted}.`,
+      input.flag('all') ? 'There is no cluster.' : `There is no cluster ${wanted}.`,
       ...(others.length > 0 ? [`Choose one with --name: ${others.join(', ')}.`] : []),
       ...(process.geteuid?.() === 0 ? [] : ['For a cluster that was started with sudo, use sudo here too.']),
     ];

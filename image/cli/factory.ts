@@ -6,12 +6,13 @@
 import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import { redrawLine } from '../../runtime/base/terminal-output.ts';
+import type { Input } from '../../runtime/cli/words/command.ts';
 import { fingerprintOfKey } from '../../runtime/cluster/vouchers/format/batch-key.ts';
 import { type Manifest, maxDevices } from '../../runtime/cluster/vouchers/format/manifest.ts';
 import { BuildError } from '../base/build-error.ts';
 import { type ParsedRecipe, readRecipe } from '../builder/recipe/parse.ts';
 import { readInput } from '../builder/recipe/read-input.ts';
-import { chooseDirectory, type KeyPlace } from '../builder/signing/build-keys.ts';
+import { chooseDirectory, type KeyPlace, keyPlaceOf } from '../builder/signing/build-keys.ts';
 import { refuseExampleSecret, withSecret } from '../builder/signing/complete-recipe.ts';
 import { type ClusterSection, names } from '../fleet/factory/batch-files.ts';
 import {
@@ -27,24 +28,6 @@ import { credentialsFile } from '../fleet/sites/add-sites.ts';
 import { readSites } from '../fleet/sites/read-sites.ts';
 import { writeSiteBatches } from '../fleet/sites/site-batches.ts';
 
-export interface FactoryCommandOptions {
-  readonly action: string;
-  /** The recipe for `batch`, or the batch's directory for `verify`. */
-  readonly target: string | undefined;
-  readonly count: string | undefined;
-  readonly out: string | undefined;
-  readonly prefix: string | undefined;
-  readonly first: string | undefined;
-  readonly serials: string | undefined;
-  readonly machines: string | undefined;
-  readonly sites: string | undefined;
-  readonly fleet: string | undefined;
-  readonly key: string | undefined;
-  /** The keys with the cluster's secret. Default: those that the recipe names. */
-  readonly keys?: KeyPlace | undefined;
-  readonly json: boolean;
-}
-
 /**
  * The maximum number of problems that are printed. In a longer list, the first ones would scroll off the
  * screen.
@@ -53,8 +36,8 @@ const maxShownProblems = 20;
 /** The time between two updates of the progress line. */
 const redrawMilliseconds = 200;
 
-export async function factoryCommand(options: FactoryCommandOptions): Promise<void> {
-  const { action, target } = options;
+export async function factoryCommand(input: Input): Promise<void> {
+  const [action = '', target] = input.args;
   if (action !== 'batch' && action !== 'verify')
     throw new BuildError(
       'usage',
@@ -67,39 +50,41 @@ export async function factoryCommand(options: FactoryCommandOptions): Promise<vo
         ? 'trivet factory batch needs a recipe.'
         : 'trivet factory verify needs a directory.',
     );
-  await (action === 'batch' ? makeBatch(target, options) : checkBatches(target, options));
+  await (action === 'batch' ? makeBatch(target, input) : checkBatches(target, input));
 }
 
-async function makeBatch(recipeFile: string, options: FactoryCommandOptions): Promise<void> {
-  const { out, prefix, json } = options;
+async function makeBatch(recipeFile: string, input: Input): Promise<void> {
+  const out = input.text('out');
   if (out === undefined)
     throw new BuildError(
       'usage',
       'trivet factory batch needs --out DIR, a directory that does not exist yet.',
     );
-  if (options.sites !== undefined)
-    return await makeSites(recipeFile, { ...options, out, sites: options.sites });
-  const { name: clusterName, section: cluster } = await readCluster(recipeFile, options.keys);
+  const sites = input.text('sites');
+  if (sites !== undefined) return await makeSites(recipeFile, sites, out, input);
+  const { name: clusterName, section: cluster } = await readCluster(recipeFile, keysOf(input));
   const devices = planDevices({
-    count: wholeNumber('--count', options.count),
-    first: wholeNumber('--first', options.first) ?? 1,
-    prefix,
-    serials: await readList(options.serials, 'The list of serial numbers'),
-    machines: await readList(options.machines, 'The table of machines'),
+    count: wholeNumber('--count', input.text('count')),
+    first: wholeNumber('--first', input.text('first')) ?? 1,
+    prefix: input.text('prefix'),
+    serials: await readList(input.text('serials'), 'The list of serial numbers'),
+    machines: await readList(input.text('machines'), 'The table of machines'),
   });
-  const key = await provideBatchKey(options.key ?? defaultKeyFile);
+  const key = await provideBatchKey(input.text('key') ?? defaultKeyFile);
   const manifest = await withProgress('devices written', (run) =>
     writeBatch({ ...run, directory: out, clusterName, cluster, devices, key, now: new Date() }),
   );
-  process.stdout.write(json ? formatJson(out, manifest, key) : formatMade(out, manifest, key));
+  process.stdout.write(input.flag('json') ? formatJson(out, manifest, key) : formatMade(out, manifest, key));
 }
 
-async function makeSites(
-  recipeFile: string,
-  options: FactoryCommandOptions & { sites: string; out: string },
-) {
-  const { out: directory, sites: file, fleet = 'fleet' } = options;
-  const count = wholeNumber('--count', options.count) ?? 3;
+/** The keys with the cluster's secret. Default: those that the recipe names. */
+function keysOf(input: Input): KeyPlace | undefined {
+  return keyPlaceOf(input.text('keys'), input.flag('development'));
+}
+
+async function makeSites(recipeFile: string, file: string, directory: string, input: Input): Promise<void> {
+  const fleet = input.text('fleet') ?? 'fleet';
+  const count = wholeNumber('--count', input.text('count')) ?? 3;
   const { sites, ignored } = readSites(
     await readInput(file, { what: 'The table of sites', code: 'factory', from: '.' }),
     file,
@@ -113,8 +98,8 @@ async function makeSites(
     process.stderr.write(
       `warning: the column ${JSON.stringify(heading)} is not used. For a label, begin its heading with "label".\n`,
     );
-  const cluster = ((await readWithSecret(recipeFile, options.keys)).written.cluster ?? {}) as ClusterSection;
-  const key = await provideBatchKey(options.key ?? defaultKeyFile);
+  const cluster = ((await readWithSecret(recipeFile, keysOf(input))).written.cluster ?? {}) as ClusterSection;
+  const key = await provideBatchKey(input.text('key') ?? defaultKeyFile);
   const files = await withProgress('sites written', (run) =>
     writeSiteBatches(sites, { ...run, directory, fleet, count, cluster, key, now: new Date() }),
   );
@@ -131,7 +116,7 @@ async function makeSites(
     keyFile: { file: key.file, isNew: key.isNew },
     sites: sites.map(({ name }) => name),
   };
-  process.stdout.write(`${options.json ? JSON.stringify(facts, null, 2) : lines.join('\n')}\n`);
+  process.stdout.write(`${input.flag('json') ? JSON.stringify(facts, null, 2) : lines.join('\n')}\n`);
 }
 
 /** Shows the progress of `write`, and lets it clean up if the user interrupts it. */
@@ -187,17 +172,18 @@ async function readList(
 }
 
 /** The output of `--sites` has a batch in each folder. */
-async function checkBatches(directory: string, options: FactoryCommandOptions): Promise<void> {
+async function checkBatches(directory: string, input: Input): Promise<void> {
   const hasSites =
     existsSync(path.join(directory, credentialsFile)) && !existsSync(path.join(directory, names.manifest));
   const sites = hasSites
     ? readdirSync(directory, { withFileTypes: true }).filter((one) => one.isDirectory())
     : [];
-  if (sites.length === 0) return await checkBatch(directory, options);
-  for (const { name } of sites) await checkBatch(path.join(directory, name), options);
+  if (sites.length === 0) return await checkBatch(directory, input);
+  for (const { name } of sites) await checkBatch(path.join(directory, name), input);
 }
 
-async function checkBatch(directory: string, { key, json }: FactoryCommandOptions): Promise<void> {
+async function checkBatch(directory: string, input: Input): Promise<void> {
+  const [key, json] = [input.text('key'), input.flag('json')];
   const publicKey =
     key === undefined
       ? null

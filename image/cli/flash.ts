@@ -2,6 +2,7 @@
  * `trivet flash IMAGE [DEVICE]`: chooses the disk, collects the settings of the machine, checks the image,
  * asks for confirmation, and writes the image with progress.
  */
+import type { Input } from '../../runtime/cli/words/command.ts';
 import { isInstaller } from '../../runtime/machine/installer/medium.ts';
 import { BuildError } from '../base/build-error.ts';
 import { openCache } from '../base/cache/cache.ts';
@@ -16,24 +17,15 @@ import { type ImageSource, openImage } from '../media/flash/image-source.ts';
 import { openTarget, type Target } from '../media/flash/target.ts';
 import { chooseDiskBytes, diskWarnings } from './disk-size.ts';
 import { FlashProgress, sizeText } from './flash-progress.ts';
-import { collectBootFiles, type SettingsOptions } from './given-settings.ts';
+import { collectBootFiles } from './given-settings.ts';
 import { askOnTerminal, requireTerminal } from './terminal.ts';
 
-export interface FlashCommandOptions extends SettingsOptions {
-  readonly image: string;
-  readonly device: string | undefined;
-  readonly force: boolean;
-  readonly create: boolean;
-  /** The size of the new file, as given on the command line. */
-  readonly size: string | undefined;
-}
-
-export async function flashCommand(options: FlashCommandOptions): Promise<void> {
+export async function flashCommand(input: Input): Promise<void> {
   const stop = new AbortController();
   const onSignal = (): void => stop.abort();
   process.once('SIGINT', onSignal).once('SIGTERM', onSignal);
   try {
-    await flash(options, stop.signal);
+    await flash(input, stop.signal);
   } catch (error) {
     if (error instanceof BuildError || !stop.signal.aborted) throw error;
     throw new BuildError('interrupted', 'Stopped. Nothing was written.', { cause: error });
@@ -42,22 +34,27 @@ export async function flashCommand(options: FlashCommandOptions): Promise<void> 
   }
 }
 
-async function flash(options: FlashCommandOptions, signal: AbortSignal): Promise<void> {
-  const source = await openImage(options.image);
-  const device = options.device ?? (await chooseDisk(options, signal));
+async function flash(input: Input, signal: AbortSignal): Promise<void> {
+  const source = await openImage(input.args[0] ?? '');
+  const device = input.args[1] ?? (await chooseDisk(input, signal));
   if (device === null) return;
-  const place = await chooseDestination({ ...options, device, imageFile: source.file });
+  const place = await chooseDestination({
+    force: input.flag('force'),
+    create: input.flag('create'),
+    device,
+    imageFile: source.file,
+  });
   // An installer needs no questions about the machine, and no room for data.
   const isSystem = source.file === null || !isInstaller(source.file);
-  const boot = await collectBootFiles({ ...options, yes: options.yes || !isSystem }, source.file, signal);
+  const boot = await collectBootFiles(input, !isSystem, source.file, signal);
   for (const warning of boot.warnings) process.stderr.write(`warning: ${warning}\n`);
-  if (!options.yes) requireTerminal('give --yes');
+  if (!input.flag('yes')) requireTerminal('give --yes');
   const config = boot.files.length === 0 ? null : { files: boot.files, cache: openCache() };
   const startedAt = performance.now();
   const progress = new FlashProgress(process.stderr);
   const checked = await check(source, signal, progress);
   progress.end();
-  if (!options.yes) await confirm(source, place, checked, signal);
+  if (!input.flag('yes')) await confirm(source, place, checked, signal);
   const result = await flashImage({
     source,
     config,
@@ -65,11 +62,12 @@ async function flash(options: FlashCommandOptions, signal: AbortSignal): Promise
     map: checked?.map ?? null,
     targetPath: place.path,
     roomBytes: isSystem ? minDataBytes : 0,
-    openTarget: (imageBytes) => openDisk(place, options.size, imageBytes, isSystem && !options.given.witness),
+    openTarget: (imageBytes) =>
+      openDisk(place, input.text('size'), imageBytes, isSystem && !input.flag('witness')),
     onProgress: (phase, done, total) => progress.show(phase, done, total),
   }).finally(() => progress.end());
   const seconds = (performance.now() - startedAt) / 1000;
-  report(options, place, checked, boot, result, seconds);
+  report(input, place, checked, boot, result, seconds);
 }
 
 async function openDisk(
@@ -100,9 +98,9 @@ async function check(
  * Lists the removable disks that are not in use, and asks for one. With `--json`, only lists them and returns
  * null.
  */
-async function chooseDisk({ json }: FlashCommandOptions, signal: AbortSignal): Promise<string | null> {
+async function chooseDisk(input: Input, signal: AbortSignal): Promise<string | null> {
   const disks = candidates(findDisks(await readMachineFacts()));
-  if (json) {
+  if (input.flag('json')) {
     process.stdout.write(`${JSON.stringify(disks, null, 2)}\n`);
     return null;
   }
@@ -140,7 +138,7 @@ async function confirm(
 }
 
 function report(
-  options: FlashCommandOptions,
+  input: Input,
   place: Destination,
   checked: CheckedImage | null,
   { files }: BootFiles,
@@ -148,10 +146,10 @@ function report(
   seconds: number,
 ): void {
   const checkedBy = checked?.checkedBy ?? [];
-  if (options.json) {
+  if (input.flag('json')) {
     const device = place.path;
     const bootFiles = files.map(({ name }) => name);
-    const facts = { device, ...result, checkedBy, config: options.config ?? null, bootFiles, seconds };
+    const facts = { device, ...result, checkedBy, config: input.text('config') ?? null, bootFiles, seconds };
     process.stdout.write(`${JSON.stringify(facts, null, 2)}\n`);
     return;
   }

@@ -24,11 +24,7 @@ export async function rolloutCommand(fleet: string, version: string, input: Inpu
   ];
   const isDryRun = input.flag('dryRun');
   const say = (text: string): void => void process.stderr.write(printableLines([text]));
-  const keys = await chooseKeys(
-    directory,
-    { keys: input.text('keys'), development: input.flag('development') },
-    say,
-  );
+  const keys = await chooseKeys(directory, input, say);
   const read = async () => await readReports(fleet, await readFleet(fleet));
   const result = describeRollout(
     await advanceRollout(request, { directory, channel, keys, isDryRun, read, say }),

@@ -1,7 +1,9 @@
 /**
  * Collects the settings of a machine for `trivet flash`, from its options or from the user at the terminal.
  */
+
 import { createInterface } from 'node:readline';
+import type { Input } from '../../runtime/cli/words/command.ts';
 import { BuildError } from '../base/build-error.ts';
 import { type BootFiles, mayHaveWifi, readBootFiles } from '../media/flash/boot-files.ts';
 import type { MachineValues } from '../media/flash/machine-values.ts';
@@ -9,36 +11,51 @@ import { type Ask, type AskedSettings, askSettings } from './ask-settings.ts';
 import { askOnTerminal, isInteractive } from './terminal.ts';
 
 /** The options as the user typed them. */
-export interface GivenSettings extends MachineValues {
+interface GivenSettings extends MachineValues {
   readonly cluster?: string;
   readonly secret?: string;
   readonly token?: string;
 }
 
-export interface SettingsOptions {
-  /** The path of a configuration, or of a folder from `trivet factory batch`. */
-  readonly config: string | undefined;
-  /** The path of a file with the settings of the machine. */
-  readonly machine: string | undefined;
-  readonly given: GivenSettings;
-  /** Do not ask. */
-  readonly yes: boolean;
-  readonly json: boolean;
-}
+/** The options of `trivet flash` with settings for the machine. */
+const settingNames: readonly (keyof GivenSettings)[] = [
+  'cluster',
+  'secret',
+  'token',
+  'name',
+  'address',
+  'gateway',
+  'dns',
+  'ntp',
+  'wifi',
+  'wifiPassword',
+  'wifiCountry',
+  'proxy',
+  'proxyBypass',
+];
 
 /**
  * Asks for settings only if no option sets any, and the user can answer.
+ * @param isInstaller an installer needs no questions
  * @param imageFile null if the image comes from standard input
  */
 export async function collectBootFiles(
-  { config, machine, given, yes, json }: SettingsOptions,
+  input: Input,
+  isInstaller: boolean,
   imageFile: string | null,
   signal: AbortSignal,
 ): Promise<BootFiles> {
+  const [config, machine] = [input.text('config'), input.text('machine')];
+  const given: GivenSettings = {
+    ...Object.fromEntries(
+      settingNames.map((name) => [name, input.text(name)]).filter(([, text]) => text !== undefined),
+    ),
+    ...(input.flag('witness') && { witness: 'yes' }),
+  };
   const ask = (question: string, isHidden = false): Promise<string> =>
     askOnTerminal(question, signal, 'give the settings as options', isHidden);
   const say = (line: string): void => void process.stderr.write(`${line}\n`);
-  const mayAsk = !yes && !json && isInteractive();
+  const mayAsk = !isInstaller && !input.flag('yes') && !input.flag('json') && isInteractive();
   const isGiven = config !== undefined || machine !== undefined || Object.keys(given).length > 0;
   const settings =
     isGiven || !mayAsk

@@ -1,29 +1,27 @@
 /** `trivet inspect FILE`: shows the contents of a finished image, an update or a patch. */
+import type { Input } from '../../runtime/cli/words/command.ts';
 import { openCache } from '../base/cache/cache.ts';
 import type { FileRecord } from '../builder/sbom/provenance.ts';
 import { type Inspection, inspectFiles, inspectImage } from '../media/inspect/inspect.ts';
 import { type InspectedUpdate, inspectUpdate } from '../media/inspect/inspect-update.ts';
 
-export interface InspectCommandOptions {
-  readonly files: boolean;
-  readonly json: boolean;
-}
-
-export async function inspectCommand(file: string, options: InspectCommandOptions): Promise<void> {
+export async function inspectCommand(input: Input): Promise<void> {
+  const [file = ''] = input.args;
+  const json = input.flag('json');
   const cache = openCache();
   const asJson = (value: unknown): string => `${JSON.stringify(value, null, 2)}\n`;
-  if (options.files) {
+  if (input.flag('files')) {
     const records = await inspectFiles(file, cache);
-    process.stdout.write(options.json ? asJson(records) : records.map(formatRecord).join(''));
+    process.stdout.write(json ? asJson(records) : records.map(formatRecord).join(''));
     return;
   }
   const update = await inspectUpdate(file);
   if (update !== null) {
-    process.stdout.write(options.json ? asJson(update) : formatUpdate(file, update));
+    process.stdout.write(json ? asJson(update) : formatUpdate(file, update));
     return;
   }
   const inspection = await inspectImage(file, cache);
-  process.stdout.write(options.json ? asJson(inspection) : format(file, inspection));
+  process.stdout.write(json ? asJson(inspection) : format(file, inspection));
 }
 
 function formatUpdate(file: string, update: InspectedUpdate): string {

@@ -19,12 +19,5 @@ export const prepareInstaller: Command = {
   ],
   examples: ['trivet prepare-installer shop.iso --batch batch-1 --out batch-1.iso'],
   place: 'workstation',
-  run: async (input) =>
-    (await import('./prepare-installer.ts')).prepareInstallerCommand({
-      iso: input.args[0] ?? '',
-      batches: input.texts('batch'),
-      config: input.text('config'),
-      machine: input.text('machine'),
-      out: input.text('out'),
-    }),
+  run: async (input) => (await import('./prepare-installer.ts')).prepareInstallerCommand(input),
 };

@@ -1,6 +1,8 @@
 /** `trivet keys`: makes, shows and replaces the keys with which an operator signs images and updates. */
+
 import { existsSync } from 'node:fs';
 import path from 'node:path';
+import type { Input } from '../../runtime/cli/words/command.ts';
 import {
   type OperatorKey,
   operatorFingerprint,
@@ -28,23 +30,15 @@ import {
   sourceKeyNames,
 } from '../builder/signing/root-documents.ts';
 
-export interface KeysCommandOptions {
-  readonly action: string;
-  /** The key that `replace` replaces. */
-  readonly key: string | undefined;
-  readonly directory: string | undefined;
-  readonly development: boolean;
-  readonly json: boolean;
-}
-
-export async function keysCommand(options: KeysCommandOptions): Promise<void> {
-  const { action, key, development, json } = options;
-  const findDirectory = async () => options.directory ?? (await findProjectKeys('--dir'));
+export async function keysCommand(input: Input): Promise<void> {
+  const [action = '', key] = input.args;
+  const [development, json] = [input.flag('development'), input.flag('json')];
+  const findDirectory = async () => input.text('dir') ?? (await findProjectKeys('--dir'));
   if (key !== undefined && action !== 'replace')
     throw new BuildError('usage', `trivet keys ${action} takes no "${key}".`);
   switch (action) {
     case 'create': {
-      const directory = options.directory ?? projectKeysDirectory;
+      const directory = input.text('dir') ?? projectKeysDirectory;
       const keys = await createKeyDirectory(directory, new Date());
       const shown = { keys, operator: readOperatorKey(directory), roots: await readRoots(directory) };
       process.stdout.write(json ? formatJson(shown) : formatCreated(directory, shown));

@@ -89,9 +89,6 @@ export const localClusterCommands: readonly Command[] = [
     ],
     examples: ['trivet down', 'trivet down --all'],
     place: 'workstation',
-    run: async (input) => {
-      const { downCommand } = await import('./down.ts');
-      return downCommand({ name: input.text('name'), all: input.flag('all') });
-    },
+    run: async (input) => (await import('./down.ts')).downCommand(input),
   },
 ];

@@ -1,5 +1,6 @@
 /** The options that say where Debian's packages come from. */
 
+import type { Input } from '../../runtime/cli/words/command.ts';
 import { parseAddress } from '../builder/packages/mirrors/address.ts';
 
 export const mirrorOptions = [
@@ -18,10 +19,6 @@ export const lockOptions = [
   ['--inputs <dir>', 'Take the locked downloads from this folder, which --export-inputs has written'],
 ] as const;
 
-interface Options {
-  readonly text: (name: string) => string | undefined;
-}
-
 const variables = [
   ['mirror', '--mirror', 'TRIVET_MIRROR'],
   ['securityMirror', '--security-mirror', 'TRIVET_SECURITY_MIRROR'],
@@ -29,7 +26,7 @@ const variables = [
 ] as const;
 
 /** Each option replaces its variable, which every step that fetches a package reads. */
-export function applyMirrorOptions(input: Options): void {
+export function applyMirrorOptions(input: Pick<Input, 'text'>): void {
   for (const [name, option, variable] of variables) {
     const text = input.text(name);
     if (text === undefined) continue;

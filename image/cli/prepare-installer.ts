@@ -1,7 +1,9 @@
 /** `trivet prepare-installer`: copies an installer, and adds the configuration of machines. */
+
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import type { Input } from '../../runtime/cli/words/command.ts';
 import { isInstaller, type ListedMachine, machinesFile } from '../../runtime/machine/installer/medium.ts';
 import { BuildError } from '../base/build-error.ts';
 import { openCache } from '../base/cache/cache.ts';
@@ -15,19 +17,12 @@ import { readBootFiles } from '../media/flash/boot-files.ts';
 import { checkImage } from '../media/flash/check-image.ts';
 import { openImage } from '../media/flash/image-source.ts';
 
-export interface PrepareInstallerOptions {
-  readonly iso: string;
-  readonly batches: readonly string[];
-  readonly config: string | undefined;
-  readonly machine: string | undefined;
-  readonly out: string | undefined;
-}
-
-export async function prepareInstallerCommand(options: PrepareInstallerOptions): Promise<void> {
-  const { iso, batches, out } = options;
+export async function prepareInstallerCommand(input: Input): Promise<void> {
+  const [iso = ''] = input.args;
+  const [batches, out] = [input.texts('batch'), input.text('out')];
   const isBatch = batches.length > 0;
   if (out === undefined) throw new BuildError('usage', 'Name the new installer: --out FILE.');
-  if (!isBatch && (options.config ?? options.machine) === undefined)
+  if (!isBatch && (input.text('config') ?? input.text('machine')) === undefined)
     throw new BuildError(
       'usage',
       'Give either --batch DIR, or at least one of --config FILE and --machine FILE.',
@@ -37,7 +32,7 @@ export async function prepareInstallerCommand(options: PrepareInstallerOptions):
   await checkInstaller(iso);
   // The recipe and the lock file have the name of the raw image.
   const image = iso.replace(/\.iso$/, '.raw');
-  const machines = isBatch ? await listMachines(batches) : [await readForAll(options, image)];
+  const machines = isBatch ? await listMachines(batches) : [await readForAll(input, image)];
   const cache = openCache();
   await using work = await temporaryDirectory(cache, 'flashing');
   const list = path.join(work.directory, machinesFile);
@@ -67,10 +62,8 @@ async function checkInstaller(iso: string): Promise<void> {
   await checkImage(source, iso, new AbortController().signal, () => {});
 }
 
-async function readForAll(
-  { config, machine }: PrepareInstallerOptions,
-  image: string,
-): Promise<ListedMachine> {
+async function readForAll(input: Input, image: string): Promise<ListedMachine> {
+  const [config, machine] = [input.text('config'), input.text('machine')];
   const { files, warnings } = await readBootFiles({ config, machine, values: {}, cluster: null }, image);
   for (const warning of warnings) process.stderr.write(`warning: ${warning}\n`);
   return { serial: null, files: Object.fromEntries(files.map(({ name, text }) => [name, text])) };

@@ -1,9 +1,10 @@
 import path from 'node:path';
 import t, { type Test } from 'tap';
+import { Input } from '../../runtime/cli/words/command.ts';
 import { empty } from '../../runtime/testing/empty.ts';
 import { makeBuild } from '../fleet/testing/make-build.ts';
-import { type KeysCommandOptions, keysCommand } from './keys.ts';
-import { type PublishCommandOptions, publishCommand } from './publish.ts';
+import { keysCommand } from './keys.ts';
+import { publishCommand } from './publish.ts';
 
 const base = t.testdir();
 const keys = path.join(base, 'keys');
@@ -22,31 +23,16 @@ async function outputOf(t: Test, work: () => Promise<void>): Promise<string> {
     .join('');
 }
 
-const runKeys = (options: Partial<KeysCommandOptions>): Promise<void> =>
-  keysCommand({
-    action: 'create',
-    key: undefined,
-    directory: keys,
-    development: false,
-    json: false,
-    ...options,
-  });
-const publish = (options: Partial<PublishCommandOptions>): Promise<void> =>
-  publishCommand({
-    directory,
-    images: [],
-    channel: 'stable',
-    keys,
-    development: false,
-    hasKey: false,
-    share: undefined,
-    pause: false,
-    resume: false,
-    withdraw: [],
-    prune: false,
-    json: false,
-    ...options,
-  });
+const runKeys = ({ action = 'create', key }: { action?: string; key?: string }): Promise<void> =>
+  keysCommand(new Input(key === undefined ? [action] : [action, key], { dir: keys }));
+const publish = ({
+  images = [],
+  ...options
+}: {
+  images?: string[];
+  [name: string]: unknown;
+}): Promise<void> =>
+  publishCommand(new Input([directory, ...images], { channel: 'stable', keys, ...options }));
 
 t.test('an operator can make keys, publish an image, replace a key and pause a channel', async (t) => {
   const created = await outputOf(t, () => runKeys({}));

@@ -1,4 +1,5 @@
 /** `trivet publish DIRECTORY IMAGE…`: publishes updates, and says what was published. */
+import type { Input } from '../../runtime/cli/words/command.ts';
 import { channelSchema, indexPath } from '../../runtime/machine/updates/source/channel-index.ts';
 import { BuildError } from '../base/build-error.ts';
 import { developmentSource } from '../builder/signing/development-keys.ts';
@@ -7,28 +8,19 @@ import type { SourceKeys } from '../builder/signing/source-keys.ts';
 import { type Publication, publishUpdates } from '../fleet/source/publish.ts';
 import { readKeysFor } from '../fleet/source/take-over.ts';
 
-export interface PublishCommandOptions extends SourceKeyOptions {
-  readonly directory: string;
-  readonly images: readonly string[];
-  readonly channel: string;
-  readonly hasKey: boolean;
-  readonly share: string | undefined;
-  readonly pause: boolean;
-  readonly resume: boolean;
-  readonly withdraw: readonly string[];
-  readonly prune: boolean;
-  readonly json: boolean;
-}
-
-export async function publishCommand(options: PublishCommandOptions): Promise<void> {
-  const { directory, images, withdraw, prune, hasKey } = options;
-  const channel = readChannel(options.channel);
-  const indexOptions = { share: readShare(options.share), paused: readPaused(options), withdraw, prune };
+export async function publishCommand(input: Input): Promise<void> {
+  const [directory = '', ...images] = input.args;
+  const [withdraw, prune, hasKey] = [input.texts('withdraw'), input.flag('prune'), input.flag('hasKey')];
+  const paused = input.flag('pause') || input.flag('resume') ? input.flag('pause') : null;
+  const channel = readChannel(input.text('channel') ?? '');
+  const indexOptions = { share: readShare(input.text('share')), paused, withdraw, prune };
   // Standard output is reserved for the result.
   const say = (text: string): void => void process.stderr.write(`${text}\n`);
-  const keys = await chooseKeys(directory, options, say);
+  const keys = await chooseKeys(directory, input, say);
   const publication = await publishUpdates({ directory, images, channel, keys, indexOptions, hasKey, say });
-  process.stdout.write(options.json ? formatJson(publication) : formatPublication(publication, withdraw));
+  process.stdout.write(
+    input.flag('json') ? formatJson(publication) : formatPublication(publication, withdraw),
+  );
 }
 
 export function readChannel(text: string): string {
@@ -44,26 +36,17 @@ function readShare(text: string | undefined): number | null {
   throw new BuildError('usage', `--share ${text}: must be a number from 0 to 1, such as 0.1 for 10 %.`);
 }
 
-function readPaused({ pause, resume }: PublishCommandOptions): boolean | null {
-  return pause || resume ? pause : null;
-}
-
-export interface SourceKeyOptions {
-  readonly keys: string | undefined;
-  readonly development: boolean;
-  readonly fromDevelopment?: boolean;
-}
-
 /** @param source the directory of the update source */
 export async function chooseKeys(
   source: string,
-  { keys, development, fromDevelopment = false }: SourceKeyOptions,
+  input: Input,
   say: (text: string) => void,
 ): Promise<SourceKeys> {
-  if (development) return developmentSource();
+  if (input.flag('development')) return developmentSource();
   const keysDirectory =
-    keys ?? (await findProjectKeys('--keys', ' For images with the development keys, add --development.'));
-  return await readKeysFor({ source, keysDirectory, isAsked: fromDevelopment, say });
+    input.text('keys') ??
+    (await findProjectKeys('--keys', ' For images with the development keys, add --development.'));
+  return await readKeysFor({ source, keysDirectory, isAsked: input.flag('fromDevelopment'), say });
 }
 
 function formatPublication(

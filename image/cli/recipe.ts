@@ -2,7 +2,9 @@
  * `trivet recipe new|check|show|render|schema`: writes a new recipe, checks recipes, prints one merged with
  * those that it extends, prints its objects, or prints the schema for editors.
  */
+
 import { stringify } from 'yaml';
+import type { Input } from '../../runtime/cli/words/command.ts';
 import { BuildError } from '../base/build-error.ts';
 import { findRecipe, isReadable } from '../builder/recipe/find-recipe.ts';
 import { recipeJsonSchema } from '../builder/recipe/json-schema.ts';
@@ -11,29 +13,9 @@ import { checkDevices } from './check-devices.ts';
 import { checkRecipes } from './check-recipes.ts';
 import { newRecipe } from './new-recipe.ts';
 
-export interface RecipeCommandOptions {
-  readonly action: string;
-  /** Files or names of published recipes. For `new`, the name of the new recipe. */
-  readonly recipes: readonly string[];
-  /** The published recipe that a new one extends. */
-  readonly base: string;
-  /** The earlier version that `check` compares with. */
-  readonly previous: string | undefined;
-  /** The architecture that `check-devices` checks. */
-  readonly architecture: string | undefined;
-  readonly showsSecrets: boolean;
-  readonly json: boolean;
-}
-
-export async function recipeCommand({
-  action,
-  recipes,
-  base,
-  previous,
-  architecture,
-  showsSecrets,
-  json,
-}: RecipeCommandOptions): Promise<void> {
+export async function recipeCommand(input: Input): Promise<void> {
+  const [action = '', ...recipes] = input.args;
+  const [previous, json] = [input.text('previous'), input.flag('json')];
   if (previous !== undefined && recipes.length > 1)
     throw new BuildError(
       'usage',
@@ -46,7 +28,7 @@ export async function recipeCommand({
         'usage',
         'trivet recipe check-devices takes a recipe, and a file with a list of devices.',
       );
-    return checkDevices(fileOf(recipe), list, { architecture, json });
+    return checkDevices(fileOf(recipe), list, { architecture: input.text('arch'), json });
   }
   if (action === 'schema') {
     process.stdout.write(recipeJsonSchema());
@@ -65,9 +47,9 @@ export async function recipeCommand({
   }
   if (others.length > 0 && action !== 'check')
     throw new BuildError('usage', `trivet recipe ${action} takes one recipe: leave out ${others.join(' ')}.`);
-  if (action === 'new') await newRecipe(first, base);
+  if (action === 'new') await newRecipe(first, input.text('extends') ?? '');
   else if (action === 'render')
-    await (await import('./render-recipe.ts')).renderRecipe(fileOf(first), showsSecrets);
+    await (await import('./render-recipe.ts')).renderRecipe(fileOf(first), input.flag('secrets'));
   else if (action === 'show') await showRecipe(fileOf(first), json);
   else await checkRecipes(recipes.map(fileOf), json, previous);
 }

@@ -33,14 +33,7 @@ export const sourceCommands: readonly Command[] = [
     ],
     examples: ['trivet keys create', 'trivet keys replace index --dir keys'],
     place: 'workstation',
-    run: async (input) =>
-      (await import('./keys.ts')).keysCommand({
-        action: input.args[0] ?? '',
-        key: input.args[1],
-        directory: input.text('dir'),
-        development: input.flag('development'),
-        json: input.flag('json'),
-      }),
+    run: async (input) => (await import('./keys.ts')).keysCommand(input),
   },
   {
     name: 'publish',
@@ -86,24 +79,6 @@ export const sourceCommands: readonly Command[] = [
       'trivet publish updates --withdraw 1.1',
     ],
     place: 'workstation',
-    run: async (input) => {
-      const { publishCommand } = await import('./publish.ts');
-      const [directory = '', ...images] = input.args;
-      return publishCommand({
-        directory,
-        images,
-        channel: input.text('channel') ?? '',
-        keys: input.text('keys'),
-        development: input.flag('development'),
-        fromDevelopment: input.flag('fromDevelopment'),
-        hasKey: input.flag('hasKey'),
-        share: input.text('share'),
-        pause: input.flag('pause'),
-        resume: input.flag('resume'),
-        withdraw: input.texts('withdraw'),
-        prune: input.flag('prune'),
-        json: input.flag('json'),
-      });
-    },
+    run: async (input) => (await import('./publish.ts')).publishCommand(input),
   },
 ];

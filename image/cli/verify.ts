@@ -2,29 +2,26 @@
  * `trivet verify IMAGE`: checks that an image is unchanged, and who signed it. With `--rebuild`, also checks
  * that the recipe and the lock file beside the image give the same image again.
  */
+
+import type { Input } from '../../runtime/cli/words/command.ts';
 import { BuildError } from '../base/build-error.ts';
 import { openCache } from '../base/cache/cache.ts';
 import { Progress } from '../base/progress.ts';
 import type { CheckResult } from '../media/verify/result.ts';
 import { verifyImage } from '../media/verify/verify.ts';
-
-export interface VerifyCommandOptions {
-  readonly rebuild: boolean;
-  readonly inputs: string | undefined;
-  readonly keys: string | undefined;
-  readonly publicKey: string | undefined;
-  readonly json: boolean;
-}
+import { applyMirrorOptions } from './mirror-options.ts';
 
 /** @throws BuildError `verification` if a check has failed. */
-export async function verifyCommand(file: string, options: VerifyCommandOptions): Promise<void> {
-  const { keys, publicKey, json } = options;
+export async function verifyCommand(input: Input): Promise<void> {
+  applyMirrorOptions(input);
+  const [file = ''] = input.args;
+  const json = input.flag('json');
   const results = await verifyImage({
     file,
     cache: openCache(),
-    inputsDirectory: options.inputs,
-    rebuild: options.rebuild,
-    keys: { keysDirectory: keys ?? null, publicKeyFile: publicKey ?? null },
+    inputsDirectory: input.text('inputs'),
+    rebuild: input.flag('rebuild'),
+    keys: { keysDirectory: input.text('keys') ?? null, publicKeyFile: input.text('publicKey') ?? null },
     progress: new Progress((line) => process.stderr.write(`${line}\n`)),
     onResult: (result) => {
       if (!json) process.stdout.write(format(result));

@@ -11,6 +11,11 @@ import { type Signer, signerOf } from './signer.ts';
 /** A directory of keys, relative to the working directory, or the development keys. */
 export type KeyPlace = { readonly directory: string } | 'development';
 
+export function keyPlaceOf(directory: string | undefined, isDevelopment: boolean): KeyPlace | undefined {
+  if (isDevelopment) return 'development';
+  return directory === undefined ? undefined : { directory };
+}
+
 export interface KeyOptions {
   /** Default: the keys that the recipe names. */
   readonly keys?: KeyPlace | undefined;
