@@ -1,71 +1,117 @@
 /**
- * Repeats background work until a signal aborts. Most failures pass by themselves, for example during an
- * election. So they are logged at debug level, and only a failure that lasts becomes a warning.
+ * The loop of all background work. A round runs when an input has changed or its deadline has come. All loops
+ * share one policy for failures: how soon a round is tried again, and when that is worth a warning.
  */
+import { backoff } from './backoff.ts';
 import { type MonotonicClock, pause } from './clock.ts';
 import type { Log } from './logging/log.ts';
 import { messageOf } from './message-of.ts';
 
-export interface RepeatOptions<Result> {
+/** Something whose changes wake a loop: an informer, the members, the settings, or a `Trigger`. */
+export interface Input {
+  readonly listen: (listener: () => void, signal: AbortSignal) => void;
+  /** The first round waits for it. */
+  readonly synced?: Promise<void>;
+}
+
+export type Loop = {
   readonly clock: MonotonicClock;
   readonly signal: AbortSignal;
-  /** The pause between two rounds. A function gets the last round's result, or undefined if there is none. */
-  readonly everyMilliseconds: number | ((result: Result | undefined) => number);
-  /** Replaces the pause, for example by one that an event ends early. It must end when the signal aborts. */
-  readonly pause?: (milliseconds: number) => Promise<void>;
+  readonly watches?: readonly Input[];
+  /** The pause after a round that names none, for what no input announces. It also limits a retry's pause. */
+  readonly everyMilliseconds?: number | (() => number);
+  /** Changes do not shorten a pause below this. Default: a moment, in which related changes arrive. */
+  readonly minPauseMilliseconds?: number;
   /** Begin with a pause. By default, the first round begins within the call. */
   readonly waitsFirst?: boolean;
-  /** Without it, an error counts as a bug: it ends the loop, and `repeat` rejects. */
-  readonly failure?: FailureReport;
-}
+} & (FailureReport | { readonly failure?: never });
 
-export interface FailureReport {
+interface FailureReport {
   readonly log: Pick<Log, 'debug' | 'warn'>;
-  readonly message: string;
-  /** Whether to warn at once. @param previous the message of the previous round's error, or null */
-  readonly isUrgent?: (error: unknown, previous: string | null) => boolean;
+  /** The message about failed rounds. Without it, an error is a bug: it ends the loop, which rejects. */
+  readonly failure: string;
 }
 
-/** Rounds that fail for this time cause one warning. It is longer than the restart of another machine. */
+/** A round may return the milliseconds until the next one is due. */
+// biome-ignore lint/suspicious/noConfusingVoidType: most rounds have no return statement
+type Round = () => number | void | Promise<number | void>;
+
+const gatherMilliseconds = 10;
+const retryPauses = { first: 1_000, max: 300_000 };
+/** Usual failures cause a warning after this time. It is longer than the restart of another machine. */
 const lastingMilliseconds = 300_000;
+/** The reasons of the API and the codes of the datastore for failures that pass, as during an election. */
+const usualFailures =
+  /^(Conflict|AlreadyExists|NotFound|ServiceUnavailable|Timeout|notLeader|notReady|unavailable|unreachable)$/;
 
 /** Resolves when the signal has aborted and the last round has ended. */
-export async function repeat<Result>(
-  options: RepeatOptions<Result>,
-  round: () => Result | Promise<Result>,
-): Promise<void> {
-  const { clock, signal, everyMilliseconds: every, failure } = options;
-  const rest = options.pause ?? ((milliseconds: number) => pause(clock, milliseconds, signal));
-  const wait = (result?: Result) => rest(typeof every === 'number' ? every : every(result));
-  let report: ((error: unknown) => void) | null = null;
-  if (options.waitsFirst) await wait();
-  while (!signal.aborted) {
-    let result: Result | undefined;
+export async function repeat(loop: Loop, round: Round): Promise<void> {
+  const { clock, signal, watches = [], everyMilliseconds: every = Infinity, minPauseMilliseconds = 0 } = loop;
+  const usual = () => (typeof every === 'number' ? every : every());
+  let woken = new AbortController();
+  const wake = () => woken.abort();
+  const wait = async (milliseconds: number): Promise<void> => {
+    const began = clock.now();
+    if (watches.length === 0) return await pause(clock, milliseconds, signal);
+    await pause(clock, milliseconds, woken.signal);
+    const left = Math.min(minPauseMilliseconds, milliseconds) - (clock.now() - began);
+    if (woken.signal.aborted) await pause(clock, Math.max(gatherMilliseconds, left), signal);
+  };
+  if (watches.length > 0) {
+    signal.addEventListener('abort', wake, { once: true });
+    for (const input of watches) input.listen(wake, signal);
+    await Promise.all(watches.map(({ synced }) => synced));
+  }
+  if (loop.waitsFirst) await wait(usual());
+  for (let retryAfter: ReturnType<typeof beginFailures> | null = null; !signal.aborted;) {
+    if (woken.signal.aborted) woken = new AbortController();
+    let milliseconds: number;
     try {
-      result = await round();
-      report = null;
+      milliseconds = (await round()) ?? usual();
+      retryAfter = null;
     } catch (error) {
-      if (failure === undefined) throw error;
-      report ??= beginFailures(clock, failure);
-      if (!signal.aborted) report(error);
+      if (loop.failure === undefined) throw error;
+      if (signal.aborted) return;
+      retryAfter ??= beginFailures(clock, loop);
+      milliseconds = Math.min(retryAfter(error), usual());
     }
-    await wait(result);
+    await wait(milliseconds);
   }
 }
 
-/** Returns a function that logs the failures of consecutive rounds. */
-function beginFailures(clock: MonotonicClock, { log, message, isUrgent }: FailureReport) {
-  let warnAt = clock.now() + lastingMilliseconds;
-  let previous: string | null = null;
-  return (error: unknown): void => {
-    const warns = isUrgent?.(error, previous) || clock.now() >= warnAt;
-    if (warns) warnAt = Number.POSITIVE_INFINITY;
-    previous = messageOf(error);
-    log[warns ? 'warn' : 'debug']({ error: previous }, message);
+/** Repeats an attempt until it returns true, or the signal aborts. Resolves with whether it has succeeded. */
+export async function retry(loop: Loop, attempt: () => boolean | Promise<boolean>): Promise<boolean> {
+  const done = new AbortController();
+  const signal = AbortSignal.any([loop.signal, done.signal]);
+  await repeat({ ...loop, signal }, async () => ((await attempt()) ? done.abort() : undefined));
+  return done.signal.aborted;
+}
+
+/** Returns a function that logs each of consecutive failures, and returns the pause. It warns only once. */
+function beginFailures(clock: MonotonicClock, { log, failure }: FailureReport) {
+  const began = clock.now();
+  let [count, hasWarned] = [0, false];
+  return (error: unknown): number => {
+    const { reason, code } = Object(error);
+    const isUnusual = count > 0 && !usualFailures.test(String(reason ?? code));
+    const warns = !hasWarned && (isUnusual || clock.now() - began >= lastingMilliseconds);
+    hasWarned ||= warns;
+    log[warns ? 'warn' : 'debug']({ error: messageOf(error) }, failure);
+    return backoff(count++, retryPauses);
   };
 }
 
-/** A value for `isUrgent`. */
-export function isFirstFailure(_error: unknown, previous: string | null): boolean {
-  return previous === null;
+/** An input that code fires. */
+export class Trigger implements Input {
+  readonly #listeners = new Set<() => void>();
+
+  readonly listen = (listener: () => void, signal: AbortSignal): void => {
+    if (signal.aborted) return;
+    this.#listeners.add(listener);
+    signal.addEventListener('abort', () => this.#listeners.delete(listener), { once: true });
+  };
+
+  readonly fire = (): void => {
+    for (const listener of this.#listeners) listener();
+  };
 }

@@ -7,6 +7,7 @@ import type { AdminHandlers } from '../admin/server.ts';
 import type { Clock } from '../base/clock.ts';
 import type { Log } from '../base/logging/log.ts';
 import type { Problem } from '../base/problems/problem.ts';
+import type { Input } from '../base/repeat.ts';
 import type { ClusterRanges } from '../cluster/network/ranges-record.ts';
 import type { LiveConfig } from '../config/live-config.ts';
 import type { Store } from '../datastore/store.ts';
@@ -55,8 +56,6 @@ export interface RunningComponent {
    * Called on one node of the cluster. Works until `context.signal` aborts, and writes only through `server`.
    */
   readonly lead?: (context: ControllerContext, server: Server) => void;
-  /** Called after each change of `context.config()`. */
-  readonly onConfig?: () => void;
   /** Returns the problems that this node knows. It is called every few seconds, so it must be cheap. */
   readonly problems?: () => readonly Problem[];
   /** Reads problems from the API, with the same result on every node. Not called without a quorum. */
@@ -90,6 +89,8 @@ export interface UsableComponents {}
 
 export interface ComponentContext extends NodeServices {
   readonly signal: AbortSignal;
+  /** Announces each change of `config()`. */
+  readonly configChanges: Input;
   /** Resolves when another component runs. If that one stops, the caller is restarted. */
   readonly use: <Name extends keyof UsableComponents>(name: Name) => Promise<UsableComponents[Name]>;
   /**

@@ -2,7 +2,7 @@
 import { messageOf } from '../base/message-of.ts';
 import { problemOf } from '../base/problems/problem.ts';
 import { protocol } from '../base/protocol.ts';
-import { repeat } from '../base/repeat.ts';
+import { retry } from '../base/repeat.ts';
 import { objectProgress } from '../cluster/migration-records.ts';
 import type { ComponentContext, RunningComponent } from '../components/component.ts';
 import { componentClient } from '../components/runner/rights.ts';
@@ -13,9 +13,7 @@ const everyMilliseconds = 5_000;
 export function start({ store, status, clock, log }: ComponentContext): RunningComponent {
   let failure: string | null = null;
   return {
-    lead: ({ signal: leading }, server) => {
-      const finished = new AbortController();
-      const signal = AbortSignal.any([leading, finished.signal]);
+    lead: ({ signal }, server) => {
       const run = {
         store,
         record: objectProgress,
@@ -23,17 +21,15 @@ export function start({ store, status, clock, log }: ComponentContext): RunningC
         context: { client: componentClient(server, 'trivet-migrations'), log },
         log,
       };
-      leading.addEventListener('abort', () => {
+      signal.addEventListener('abort', () => {
         failure = null;
       });
-      void repeat(
-        { clock, signal, everyMilliseconds, failure: { log, message: 'migrations wait' } },
-        async () => {
-          if ((await readProgress(run)).migrated >= protocol) return finished.abort();
-          if (((await status()).protocol ?? 0) < protocol) return;
+      void retry({ clock, log, signal, everyMilliseconds, failure: 'migrations wait' }, async () => {
+        if ((await readProgress(run)).migrated >= protocol) return true;
+        if (((await status()).protocol ?? 0) >= protocol)
           failure = await runMigrations(run).then(() => null, messageOf);
-        },
-      );
+        return false;
+      });
     },
     problems: () =>
       failure === null

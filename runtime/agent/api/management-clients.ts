@@ -46,8 +46,8 @@ export function limitManagementClients(options: ManagementOptions): ManagementCl
     return { ready: null, problems: () => [] };
   }
   let cluster: ClusterView | null = null;
-  const failure = { log, message: 'the addresses of the members cannot be read' };
-  void repeat({ clock, signal, everyMilliseconds: membersMilliseconds, failure }, async () => {
+  const failure = 'the addresses of the members cannot be read';
+  void repeat({ clock, log, signal, everyMilliseconds: membersMilliseconds, failure }, async () => {
     cluster = await view();
   });
   const tunnel = readTunnelName(dataDirectory);

@@ -1,6 +1,7 @@
 /** Gives the Node an event after an unplanned restart. The API may be away for long after a power cut. */
 
-import { type Clock, pause, timeOf } from '../../base/clock.ts';
+import { type Clock, timeOf } from '../../base/clock.ts';
+import { retry } from '../../base/repeat.ts';
 import { ApiError } from '../../kubernetes/api/status.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
@@ -15,18 +16,13 @@ export interface RestartEventOptions {
   readonly signal: AbortSignal;
 }
 
-const retryMilliseconds = 5_000;
-
 /** Resolves when the event exists, or when the signal is aborted. */
 export async function tellRestart(options: RestartEventOptions): Promise<void> {
   const { nodeName, explain, clock, signal } = options;
-  while (!signal.aborted) {
-    const [message] = explain();
-    if (message === undefined) return;
-    const name = nodeName();
-    if (name !== null && (await createEvent(options, name, message))) return;
-    await pause(clock, retryMilliseconds, signal);
-  }
+  await retry({ clock, signal, everyMilliseconds: 5_000 }, async () => {
+    const [[message], name] = [explain(), nodeName()];
+    return message === undefined || (name !== null && (await createEvent(options, name, message)));
+  });
 }
 
 function createEvent(

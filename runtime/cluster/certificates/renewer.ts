@@ -3,7 +3,9 @@
  * have changed, or the other members refuse the certificate as expired. Open connections stay open.
  */
 import * as z from 'zod';
-import { clearInterval, monotonicNow, setInterval } from '../../base/host/time.ts';
+import { realClock } from '../../base/clock.ts';
+import { monotonicNow } from '../../base/host/time.ts';
+import { repeat } from '../../base/repeat.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import { nodeIdOf, splitBundle } from '../../peers/trust.ts';
 import type { NodeId } from '../../raft/types.ts';
@@ -19,7 +21,6 @@ const renewAnswer = z.object({
 });
 
 const everyMilliseconds = 1_000;
-const retryMilliseconds = 5_000;
 const answerMilliseconds = 10_000;
 const sameBundleMilliseconds = 30_000;
 
@@ -64,16 +65,19 @@ export interface RenewerOptions {
 
 export class Renewer {
   readonly #options: RenewerOptions;
-  readonly #timer: NodeJS.Timeout;
-  #notBefore = 0;
-  #busy = false;
+  readonly #closed = new AbortController();
   #count = 0;
   /** The CAs in this node's datastore at the last renewal. */
   #renewedWith: { readonly bundle: string | null; readonly at: number } | null = null;
 
   constructor(options: RenewerOptions) {
     this.#options = options;
-    this.#timer = setInterval(() => void this.#look(), everyMilliseconds);
+    const loop = { clock: realClock, log: options.context.log, signal: this.#closed.signal };
+    const failure = 'the certificate cannot be renewed yet';
+    void repeat({ ...loop, everyMilliseconds: 5 * everyMilliseconds, failure }, async () => {
+      if (this.#isDue()) await this.#renew();
+      return everyMilliseconds;
+    });
   }
 
   /** Number of renewals since the agent started. */
@@ -82,19 +86,7 @@ export class Renewer {
   }
 
   close(): void {
-    clearInterval(this.#timer);
-  }
-
-  async #look(): Promise<void> {
-    if (this.#busy || monotonicNow() < this.#notBefore || !this.#isDue()) return;
-    this.#busy = true;
-    try {
-      await this.#renew();
-    } catch (error) {
-      this.#options.context.log.debug({ reason: String(error) }, 'the certificate cannot be renewed yet');
-      this.#notBefore = monotonicNow() + retryMilliseconds;
-    }
-    this.#busy = false;
+    this.#closed.abort();
   }
 
   #isDue(): boolean {

@@ -37,6 +37,7 @@ export async function start(context: ComponentContext): Promise<RunningComponent
   const { config, clock, credentials } = context;
   const client = clientOf(context.server);
   const record = new LocalRecord(context, client);
+  context.configChanges.listen(() => void record.readSecrets(), context.signal);
   await record.readSecrets();
   const settings = () => addonSettings(config(), 'alerts');
   const receivers = () => findReceivers(settings(), record.secrets);
@@ -70,7 +71,6 @@ export async function start(context: ComponentContext): Promise<RunningComponent
     },
     details: () => (leading?.aborted === false ? [`${context.nodeName()} sends the alerts`] : []),
     pages: { alerts: async () => jsonAnswer(200, await status()) },
-    onConfig: () => void record.readSecrets(),
     problems: () => [
       ...listedProblems('AddonMisconfigured', 'Addon alerts', receivers().faults),
       ...Object.entries(notifier.failing()).map(([kind, text]) => undelivered(kind, text)),

@@ -1,7 +1,7 @@
 /** Lets a node report by itself when the cluster cannot do so for it. */
 
-import { pause } from '../../base/clock.ts';
 import { type Problem, problemOf, redactProblem, sentencesOf } from '../../base/problems/problem.ts';
+import { retry } from '../../base/repeat.ts';
 import type { ComponentContext } from '../component.ts';
 import { statusProblems } from '../problems/status-problems.ts';
 import type { LocalRecord } from './local-record.ts';
@@ -20,9 +20,9 @@ export async function watchSelf(context: ComponentContext, options: SelfOptions)
   const { clock, signal, members } = context;
   const { notifier, record, settings, watchedAt } = options;
   let leaderlessAt = clock.now();
-  while (!signal.aborted) {
+  await retry({ clock, signal, everyMilliseconds: () => roundMilliseconds(settings()) }, async () => {
     // A removed machine no longer speaks for the site.
-    if (members.ownRole() === 'refused') return await record.erase();
+    if (members.ownRole() === 'refused') return await record.erase().then(() => true);
     const hasLeader = members.known() !== null;
     if (!hasLeader) leaderlessAt = clock.now();
     const isWatched = clock.now() - Math.max(watchedAt(), leaderlessAt) < unwatchedMilliseconds;
@@ -30,8 +30,8 @@ export async function watchSelf(context: ComponentContext, options: SelfOptions)
     await notifier.step({ problems, isHeld: () => false });
     await record.keepAlerts(notifier);
     await record.readSecrets();
-    await pause(clock, roundMilliseconds(settings()), signal);
-  }
+    return false;
+  });
 }
 
 async function ownProblems(context: ComponentContext, isWatched: boolean): Promise<readonly Problem[]> {

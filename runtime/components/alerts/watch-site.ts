@@ -1,6 +1,6 @@
 /** Watches the whole site from one node. A ConfigMap tells the next such node what was already sent. */
 
-import { isFirstFailure, repeat } from '../../base/repeat.ts';
+import { repeat } from '../../base/repeat.ts';
 import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
@@ -62,6 +62,6 @@ export async function watchSite(context: ControllerContext, options: WatchOption
     written = JSON.stringify(data);
   };
   const everyMilliseconds = () => roundMilliseconds(options.settings());
-  const failure = { log, message: 'the list of alerts is not available', isUrgent: isFirstFailure };
-  await repeat({ clock, signal, everyMilliseconds, failure }, round);
+  const failure = 'the list of alerts is not available';
+  await repeat({ clock, log, signal, everyMilliseconds, failure }, round);
 }

@@ -1,6 +1,7 @@
 /** Gives the code for backups the API, and the other nodes. */
 
 import { askHelper } from '../../base/helper.ts';
+import type { Input } from '../../base/repeat.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
 import type { TrashContext } from '../../kubernetes/node/volumes/trash.ts';
@@ -43,6 +44,11 @@ export function requireQuorum({ serving }: BackupContext): void {
 }
 
 /** Returns a function that runs its jobs one after the other. */
+/** The options of a loop that rests until a claim changes. */
+export function followingClaims(claims: Input) {
+  return { watches: [claims], minPauseMilliseconds: 1_000, everyMilliseconds: 30_000 };
+}
+
 export function oneAtATime() {
   let last: Promise<unknown> = Promise.resolve();
   return <Result>(job: () => Promise<Result>): Promise<Result> => {

@@ -75,13 +75,10 @@ export function start(context: ComponentContext): RunningComponent & ReleaseSnap
     site.log.warn({ error: messageOf(error) }, 'the remains of an earlier backup could not be removed'),
   );
   void sweepUploads(site);
-  const failure = { log: site.log, message: 'the unfinished snapshots could not be checked' };
-  void repeat(
-    { clock: site.clock, signal: site.signal, everyMilliseconds: roomMilliseconds, failure },
-    async () => {
-      if (site.runningNode() !== null && site.serving.obstacle === null) await giveUpCopy(site);
-    },
-  );
+  const failure = 'the unfinished snapshots could not be checked';
+  void repeat({ ...site, everyMilliseconds: roomMilliseconds, failure }, async () => {
+    if (site.runningNode() !== null && site.serving.obstacle === null) await giveUpCopy(site);
+  });
   void markNode(site);
   return {
     ...releaseSnapshotsOf(site),
@@ -207,8 +204,8 @@ async function finishEarlierJob({ config, use, clock, log, signal }: BackupConte
 async function sweepUploads(site: BackupContext): Promise<void> {
   const { config, client, clock, log, signal } = site;
   const readUsed = async () => (await readNeededSources(client)).roots;
-  const failure = { log, message: 'uploaded backups could not be removed yet' };
-  await repeat({ clock, signal, everyMilliseconds: sweepMilliseconds, failure }, async () => {
+  const failure = 'uploaded backups could not be removed yet';
+  await repeat({ clock, log, signal, everyMilliseconds: sweepMilliseconds, failure }, async () => {
     removeIndexes(site);
     await Promise.all([
       removeUploads(config(), readUsed),

@@ -31,7 +31,13 @@ declare module '../../admin/methods.ts' {
 
 const onlyDefaults = 'only for Ingresses that name no Secret; for all: trivet enable certificates';
 
-export function start({ config, server, members, startThread }: ComponentContext): RunningComponent {
+export function start({
+  config,
+  configChanges,
+  server,
+  members,
+  startThread,
+}: ComponentContext): RunningComponent {
   const settings = () => addonSettings(config(), 'certificates');
   const thread = new JobThread<typeof signing>({
     title: 'the thread that signs certificates',
@@ -39,12 +45,11 @@ export function start({ config, server, members, startThread }: ComponentContext
     restMilliseconds: 10_000,
   });
   let secrets: Informer | null = null;
-  let wake: (() => void) | null = null;
   return {
     lead: (context, tracked) => {
       secrets = context.informers.of(resources.secrets, onlyTls);
       const nodes = context.informers.of(resources.nodes);
-      wake = runCertificates(context, {
+      const wake = runCertificates(context, {
         client: clientOf(tracked),
         thread,
         settings,
@@ -59,13 +64,12 @@ export function start({ config, server, members, startThread }: ComponentContext
           return servingAddresses(items).map((host) => ({ host, port: standardPorts.http }));
         },
       });
+      configChanges.listen(wake, context.signal);
       context.signal.addEventListener('abort', () => {
-        wake = null;
         secrets = null;
       });
     },
     metrics: { node: async () => [expiryMetric(secrets?.lister.all() ?? [])] },
-    onConfig: () => wake?.(),
     details: () => (settings().enabled ? [] : [onlyDefaults]),
     clusterProblems: async () =>
       listedProblems('CertificateFault', 'Addon certificates', await readProblems(clientOf(server))),

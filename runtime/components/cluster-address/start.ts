@@ -19,6 +19,12 @@ export function start(context: ComponentContext): RunningComponent {
     const canServe = obstacles(context).length === 0 && context.members.ownRole() !== 'refused';
     return new Map(address === undefined ? [] : [[address, canServe]]);
   });
+  context.configChanges.listen(() => {
+    const next = config().cluster.address;
+    clock.after(answerMilliseconds, () => {
+      address = next;
+    });
+  }, context.signal);
   return {
     problems: () => [
       ...listedProblems(
@@ -28,12 +34,6 @@ export function start(context: ComponentContext): RunningComponent {
       ),
       ...keeper.unheld().map((one) => unheldProblem(one, 'the cluster (cluster.address)')),
     ],
-    onConfig: () => {
-      const next = config().cluster.address;
-      clock.after(answerMilliseconds, () => {
-        address = next;
-      });
-    },
     stop: async (reason) => {
       if (reason === 'disabled')
         await new Promise<void>((resolve) => clock.after(answerMilliseconds, resolve));

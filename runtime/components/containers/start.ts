@@ -63,6 +63,7 @@ export async function start(context: ComponentContext): Promise<Containers> {
   };
   pass(requestDisks);
   pass(requestQuotas);
+  context.configChanges.listen(() => pass(requestQuotas), context.signal);
   // The engine's unit switches forwarding on. Only an image has rules for that from its boot.
   if (existsSync(installPaths.record) && !existsSync(config().containers.request))
     await (await context.use('forwarding')).closed;
@@ -74,7 +75,6 @@ export async function start(context: ComponentContext): Promise<Containers> {
       ...node.problems(),
       ...listedProblems('ExtraDiskFault', thisNode, diskWarnings(config().node)),
     ],
-    onConfig: () => pass(requestQuotas),
     stop: node.stop,
   };
 }

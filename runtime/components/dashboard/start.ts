@@ -52,7 +52,6 @@ export function start(context: ComponentContext): Dashboard {
   const issue = (grant: Grant) => issueLinks(context, port, links, grant);
   return {
     issue,
-    onConfig: () => port.wake(),
     waitsFor: () => (port.open === null && port.problem === null ? starting : null),
     problems,
     details: () => ['to open it: trivet dashboard'],

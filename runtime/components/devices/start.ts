@@ -19,7 +19,7 @@ declare module '../../admin/methods.ts' {
 }
 
 const userAgent = 'trivet-devices/1';
-const everyMilliseconds = 5_000;
+const roundMilliseconds = 5_000;
 
 export function start(context: ComponentContext): RunningComponent {
   const client = componentClient(context.server, userAgent);
@@ -50,9 +50,10 @@ export function start(context: ComponentContext): RunningComponent {
 
 /** A pod moves at its second round without the device, so that plugging it in again moves nothing. */
 function followDevices({ informers, clock, log, signal }: ControllerContext, client: ApiClient): void {
+  const machines = informers.of(resources.nodes);
   let earlier = new Set<string | undefined>();
   const round = async (): Promise<void> => {
-    const nodes = informers.of(resources.nodes).lister.all();
+    const nodes = machines.lister.all();
     const stranded = hasUnevenDevices(nodes)
       ? findStranded(informers.of(resources.pods).lister.all(), nodes)
       : [];
@@ -77,6 +78,10 @@ function followDevices({ informers, clock, log, signal }: ControllerContext, cli
       await perform(client, removalOf(resources.pods, pod));
     }
   };
-  const failure = { log, message: 'a pod cannot follow its device yet' };
-  void repeat({ clock, signal, everyMilliseconds, waitsFirst: true, failure }, round);
+  const failure = 'a pod cannot follow its device yet';
+  const pauses = {
+    minPauseMilliseconds: roundMilliseconds,
+    everyMilliseconds: () => (hasUnevenDevices(machines.lister.all()) ? roundMilliseconds : Infinity),
+  };
+  void repeat({ clock, log, signal, watches: [machines], ...pauses, failure }, round);
 }

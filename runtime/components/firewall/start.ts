@@ -3,7 +3,7 @@
  */
 import { readTextIfPresent } from '../../base/files/durable.ts';
 import { problemIf, thisNode } from '../../base/problems/problem.ts';
-import { isFirstFailure, repeat } from '../../base/repeat.ts';
+import { repeat } from '../../base/repeat.ts';
 import type { LiveConfig } from '../../config/live-config.ts';
 import {
   firewallFiles,
@@ -35,8 +35,8 @@ export async function start({
     if (hasContainers && podRange === null) return;
     if (saveNeeds({ tcpPorts: portsOf(config()), hasContainers, podRange })) requestFirewallUpdate();
   };
-  const failure = { log, message: 'the needs for the firewall cannot be saved', isUrgent: isFirstFailure };
-  void repeat({ clock, signal, everyMilliseconds, failure }, update);
+  const failure = 'the needs for the firewall cannot be saved';
+  void repeat({ clock, log, signal, everyMilliseconds, failure }, update);
   return {
     problems: () => {
       const reason = readTextIfPresent(firewallFiles.failure);

@@ -11,7 +11,7 @@ import { fleetMarks } from '../../base/previous-release.ts';
 import type { ProblemCode } from '../../base/problems/catalogue.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { headed, problemOf } from '../../base/problems/problem.ts';
-import { isFirstFailure, repeat } from '../../base/repeat.ts';
+import { repeat } from '../../base/repeat.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import { jsonAnswer } from '../../kubernetes/apiserver/http/plain-answers.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
@@ -223,8 +223,8 @@ class FleetNode {
       // All loops wake together, so that their polls share a connection. A timer can fire slightly early.
       return period + 50 - ((clock.now() + 50) % period);
     };
-    const failure = { log, message: 'the addon fleet will try again', isUrgent: isFirstFailure };
-    await repeat({ clock, signal, everyMilliseconds, failure }, round);
+    const failure = 'the addon fleet will try again';
+    await repeat({ clock, log, signal, everyMilliseconds, failure }, round);
   }
 }
 

@@ -34,7 +34,7 @@ function untilType(client: ApiClient, type: string) {
 }
 
 t.test('the addon serves an Ingress, and reports its address and its problems', async (t) => {
-  const { create, client, addon, addons, get, untilStatus } = await openAddon(t);
+  const { create, client, addon, addons, configChanges, get, untilStatus } = await openAddon(t);
   const shop = ingressOf('shop', {
     nginx: { 'server-snippet': 'gzip on;' },
     spec: { ingressClassName: undefined },
@@ -52,7 +52,7 @@ t.test('the addon serves an Ingress, and reports its address and its problems', 
   t.has(event, { type: 'Warning', involvedObject: { kind: 'Ingress', name: 'shop' } });
 
   Object.assign(addons, { 'load-balancer': { enabled: true }, ingress: { address: '192.0.2.200' } });
-  addon.onConfig();
+  configChanges.fire();
   const service = await untilType(client, 'LoadBalancer');
   t.equal(service.spec?.loadBalancerIP, '192.0.2.200');
   await client.update(
@@ -144,12 +144,13 @@ t.test('protections stay in force, also without a quorum', async (t) => {
 });
 
 t.test('the addon keeps its Services, and reports a policy for another controller', async (t) => {
-  const { create, client, addon, addons, get, defineGatewayApi, untilStatus } = await openAddon(t);
+  const { create, client, addon, addons, configChanges, get, defineGatewayApi, untilStatus } =
+    await openAddon(t);
   const patch = (ref: typeof serviceRef | ReturnType<typeof refOf>, spec: object) =>
     client.patch(ref, { kind: 'merge', body: { spec } });
   const balance = (enabled: boolean): void => {
     addons['load-balancer'] = { enabled };
-    addon.onConfig();
+    configChanges.fire();
   };
   await defineGatewayApi();
   await create(serviceOf('a'), ingressOf('shop'), gatewayOf());
@@ -197,10 +198,10 @@ t.test('the addon keeps its Services, and reports a policy for another controlle
 
 t.test('disabling keeps the objects that restrict access', async (t) => {
   const opened = await openAddon(t);
-  const { client, addon, addons } = opened;
+  const { client, addons } = opened;
   await opened.defineGatewayApi();
   addons['load-balancer'] = { enabled: true };
-  addon.onConfig();
+  opened.configChanges.fire();
   await untilType(client, 'LoadBalancer');
   await opened.untilStatus(gatewayClass, /True/);
   await opened.stop();

@@ -3,6 +3,7 @@
 import { messageOf } from '../../base/message-of.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { problemIf } from '../../base/problems/problem.ts';
+import { repeat, Trigger } from '../../base/repeat.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import { keyOf, resources } from '../../kubernetes/client/object-ref.ts';
 import { lostMachines } from '../../kubernetes/network/lost-machines.ts';
@@ -15,7 +16,6 @@ import { chooseEndpoints } from './endpoints.ts';
 import { followRoutes } from './follow-routes.ts';
 import type { Haproxy } from './haproxy/proxy.ts';
 import { explainFull, logAdvice, obstacleOf, podWithPort } from './node-state.ts';
-import { repeatOnChange } from './repeat-on-change.ts';
 import { routeProblems } from './route-problems.ts';
 import { schemes } from './routes/route.ts';
 import { type ClusterView, machineAddresses } from './status/addresses.ts';
@@ -24,7 +24,7 @@ import { followPolicies } from './status/foreign-policies.ts';
 import { markNode, runStatus } from './status/run-status.ts';
 
 export type RunningIngress = Required<
-  Pick<RunningComponent, 'lead' | 'onConfig' | 'waitsFor' | 'problems' | 'details' | 'stop'>
+  Pick<RunningComponent, 'lead' | 'waitsFor' | 'problems' | 'details' | 'stop'>
 >;
 
 /** How often HAProxy is asked for its state while nothing changes, and while it starts or reloads. */
@@ -33,13 +33,13 @@ const [restMilliseconds, busyMilliseconds] = [5_000, 250];
 const patienceMilliseconds = 30_000;
 
 export function runIngress(context: ComponentContext, network: NodeNetwork, proxy: Haproxy): RunningIngress {
-  const { config, clock, signal, guard, log } = context;
+  const { config, configChanges, clock, signal, guard, log } = context;
   const nodes = network.informers.of(resources.nodes);
   const lost = () => lostMachines(nodes.lister.all(), network.nodeName, network.machines);
   let obstacle: string | null = 'The ingress has not read its routes yet, which may need a quorum.';
   let isServing: boolean | null = null;
   let workedAt = clock.now();
-  let wakeStatus = (): void => {};
+  const [proxyInputs, statusInputs, applied] = [new Trigger(), new Trigger(), new Trigger()];
   let ofPolicies = (): readonly Problem[] => [];
   const isOverdue = () => clock.now() - workedAt > patienceMilliseconds;
   const endpointView = () => ({
@@ -81,12 +81,12 @@ export function runIngress(context: ComponentContext, network: NodeNetwork, prox
     obstacle = obstacleOf(outcome, pods);
     isServing = obstacle === null;
     if (isServing) workedAt = clock.now();
-    marking.wake();
+    applied.fire();
     return outcome.kind === 'reloading' || (outcome.kind === 'starting' && !isOverdue())
       ? busyMilliseconds
       : restMilliseconds;
   };
-  const serving = repeatOnChange(clock, signal, () =>
+  const serving = repeat({ clock, signal, watches: [proxyInputs, configChanges] }, () =>
     step().catch((error: unknown) => {
       const sentence = `The ingress cannot apply its routes: ${messageOf(error)}. ${logAdvice}`;
       if (sentence !== obstacle) log.warn(sentence);
@@ -94,22 +94,22 @@ export function runIngress(context: ComponentContext, network: NodeNetwork, prox
       return restMilliseconds;
     }),
   );
-  const marking = markNode(context, () => ({ node: nodes.lister.byKey(network.nodeName), isServing }));
+  void markNode(context, applied, () => ({ node: nodes.lister.byKey(network.nodeName), isServing }));
   const onChange = guard((): void => {
-    serving.wake();
-    wakeStatus();
+    proxyInputs.fire();
+    statusInputs.fire();
   });
   const routes = followRoutes(network, context, onChange);
   const serviceKey = keyOf({ metadata: ingressService });
   network.machines.listen(onChange);
-  network.services.listen(guard((key) => key === serviceKey && wakeStatus()));
+  network.services.listen(guard((key) => key === serviceKey && statusInputs.fire()));
   network.pods.listen(
     guard(({ old, next }) => {
       const changed = [old, next].filter((pod) => pod !== null);
-      if (schemes.some((scheme) => podWithPort(changed, scheme))) serving.wake();
+      if (schemes.some((scheme) => podWithPort(changed, scheme))) proxyInputs.fire();
     }),
   );
-  nodes.listen(guard(() => wakeStatus()));
+  nodes.listen(guard(statusInputs.fire));
 
   const observe = (): ClusterView | null => {
     const planned = routes.current();
@@ -131,10 +131,9 @@ export function runIngress(context: ComponentContext, network: NodeNetwork, prox
   };
   return {
     lead: (term, server) => {
-      wakeStatus = runStatus(term, server, observe).wake;
+      void runStatus(term, server, [statusInputs, configChanges], observe);
       ofPolicies = followPolicies(term, routes.current);
     },
-    onConfig: onChange,
     waitsFor: () => obstacle,
     problems: () => [
       ...problemIf('IngressDown', 'Addon ingress', obstacle),
@@ -144,7 +143,7 @@ export function runIngress(context: ComponentContext, network: NodeNetwork, prox
     ],
     details: () => describeIngress(observe()),
     stop: async (reason) => {
-      await serving.ended;
+      await serving;
       if (reason === 'disabled') routes.forget();
     },
   };

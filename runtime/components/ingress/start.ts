@@ -47,7 +47,6 @@ export async function start(context: ComponentContext): Promise<RunningComponent
   });
   return {
     lead: (term, server) => void started.then(() => running?.lead(term, server)),
-    onConfig: () => running?.onConfig(),
     waitsFor: () => (running ? running.waitsFor() : 'The network of the pods has not started yet.'),
     problems: () => [
       ...(running?.problems() ?? []),

@@ -44,11 +44,11 @@ export function start(context: ComponentContext): RunningComponent {
     lead: (term, server) => {
       const check = (address: string) => keeper.check(address);
       assignment = runAssignment(term, { client: clientOf(server), config, ranges, reservedPorts, check });
+      context.configChanges.listen(assignment.wake, term.signal);
       term.signal.addEventListener('abort', () => {
         assignment = null;
       });
     },
-    onConfig: () => assignment?.wake(),
     waitsFor: () => (services === null ? 'The network of this node’s pods has not started yet.' : null),
     problems: () => [
       ...listedProblems('AddressUnusable', 'Addon load-balancer', [

@@ -6,10 +6,10 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { backoff } from '../../base/backoff.ts';
-import { pause } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { type Problem, sentencesOf } from '../../base/problems/problem.ts';
 import { defineRecord } from '../../base/records/record.ts';
+import { repeat } from '../../base/repeat.ts';
 import type { ManifestSource } from '../../config/manifests-schema.ts';
 import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
@@ -63,9 +63,9 @@ export async function followSource(context: ControllerContext, options: FollowOp
   const follower = new SourceFollower(context, options);
   let failures = 0;
   let logged: string | null = null;
-  while (!signal.aborted) {
+  await repeat({ clock, signal }, async () => {
     const problem = await follower.poll().then(() => null, problemOf);
-    if (signal.aborted) break;
+    if (signal.aborted) return undefined;
     const warning = problem === null ? null : sourceProblem(source.name, problem);
     if (warning !== null && problem !== logged) log.warn(sentencesOf(warning));
     logged = problem;
@@ -78,8 +78,8 @@ export async function followSource(context: ControllerContext, options: FollowOp
     const max = source.pollSeconds * 1_000;
     const ownMilliseconds =
       failures === 0 ? max : backoff(failures - 1, { first: firstRetryMilliseconds, max });
-    await pause(clock, Math.max(ownMilliseconds, follower.requestedMilliseconds), signal);
-  }
+    return Math.max(ownMilliseconds, follower.requestedMilliseconds);
+  });
   onWarning(null);
   await follower.keep(null);
 }

@@ -5,11 +5,12 @@
 
 import { gzipSync } from 'node:zlib';
 import * as z from 'zod';
-import { type Clock, pause } from '../../base/clock.ts';
+import type { Clock } from '../../base/clock.ts';
 import { existsSync, statSync } from '../../base/host/files.ts';
 import type { Log } from '../../base/logging/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { defineRecord } from '../../base/records/record.ts';
+import { retry } from '../../base/repeat.ts';
 import { type ManifestSource, sourcesSchema } from '../../config/manifests-schema.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { booleanAt, listAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
@@ -181,13 +182,9 @@ export async function shareImageManifests(
     await target.write({ hash, sources: [...sources] }, packed);
     return true;
   };
-  for (let looks = 0; !signal.aborted; looks += 1) {
-    const isPossible = await share().catch((error: unknown) => {
-      log.debug({ error: messageOf(error) }, 'the manifests of the image cannot be stored now');
-      return true;
-    });
-    if (!isPossible)
-      return log.warn(`${limits.packedBytes.excess}, so only machines with this image can apply them.`);
-    await pause(clock, looks < eagerLooks ? firstPauseMilliseconds : maxPauseMilliseconds, signal);
-  }
+  let looks = 0;
+  const everyMilliseconds = () => (looks++ < eagerLooks ? firstPauseMilliseconds : maxPauseMilliseconds);
+  const failure = 'the manifests of the image cannot be stored now';
+  if (await retry({ clock, log, signal, everyMilliseconds, failure }, async () => !(await share())))
+    log.warn(`${limits.packedBytes.excess}, so only machines with this image can apply them.`);
 }

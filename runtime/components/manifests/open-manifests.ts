@@ -1,9 +1,12 @@
 /** Connects the parts of this folder on one node. */
 
+import path from 'node:path';
 import type { AdminHandlers } from '../../admin/server.ts';
 import type { Clock } from '../../base/clock.ts';
+import { existsSync, watch } from '../../base/host/files.ts';
 import type { Log } from '../../base/logging/log.ts';
 import type { Problem } from '../../base/problems/problem.ts';
+import type { Input } from '../../base/repeat.ts';
 import type { ManifestSource } from '../../config/manifests-schema.ts';
 import type { ApiServer } from '../../kubernetes/apiserver/http/api-server.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
@@ -26,7 +29,6 @@ import { runSources } from './run-sources.ts';
 import { readProblems } from './source-status.ts';
 import { answerAboutReleases } from './trial/requests.ts';
 import type { TrialSites } from './trial/trial-site.ts';
-import { watchList } from './watch-list.ts';
 
 export interface OpenManifestsOptions extends Pick<OwnManifests, 'isImage' | 'sources'> {
   readonly server: Pick<ApiServer, 'handleAs'>;
@@ -106,7 +108,7 @@ function lead(
     isDisturbed: () => isDisturbed(nodes.lister.all()),
     earlier: () => readEarlierList(client),
   };
-  const nextChange = own.isImage ? undefined : watchList(own.file, context.signal);
+  const watches = own.isImage ? [] : [fileChanges(own.file)];
   void runManifests(context, {
     inventory: imageInventory,
     inventories,
@@ -114,7 +116,7 @@ function lead(
     list,
     site,
     restarts,
-    nextChange,
+    watches,
   });
   void runSources(context, {
     client,
@@ -130,6 +132,20 @@ function lead(
           void (warning === null ? warnings.delete(source) : warnings.set(source, warning)),
       }),
   });
+}
+
+/** Notices at once when `trivet up` replaces the file of manifests on a running node. */
+function fileChanges(file: string): Input {
+  return {
+    listen: (onChange, signal) => {
+      try {
+        if (existsSync(file))
+          watch(path.dirname(file), { signal, persistent: false }, onChange).on('error', onChange);
+      } catch {
+        // The computer has no watches left. The regular look finds the change later.
+      }
+    },
+  };
 }
 
 /** The inventory's name becomes the field manager, so that each source owns the fields that it applies. */

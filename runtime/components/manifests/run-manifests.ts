@@ -6,9 +6,10 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { backoff } from '../../base/backoff.ts';
-import { pause } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { type Problem, problemOf } from '../../base/problems/problem.ts';
+import type { Input } from '../../base/repeat.ts';
+import { repeat, Trigger } from '../../base/repeat.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import { labelDroppedClaims } from './claims/dropped-claims.ts';
 import { inventoryRef } from './inventory.ts';
@@ -41,8 +42,8 @@ import { type Offer, TrialStore } from './trial/trial-store.ts';
 export interface ManifestsOptions extends KeeperOptions {
   /** Returns the manifests that are offered now; null if this node must not apply any. */
   readonly list: () => Promise<ManifestList | null>;
-  /** Returns a signal that aborts when `list` changes, or with the context's signal. */
-  readonly nextChange?: (() => AbortSignal) | undefined;
+  /** Announces changes of `list`, which is also read regularly. */
+  readonly watches?: readonly Input[];
   readonly site: TrialSite;
   /** Set if new manifests arrive with a restart of a machine. */
   readonly restarts?: {
@@ -69,9 +70,9 @@ const maxSilentFailures = 4;
 export async function runManifests(context: ControllerContext, options: ManifestsOptions): Promise<void> {
   const { signal, clock, log } = context;
   const follower = new ReleaseFollower(context, options);
-  for (let failures = 0; !signal.aborted;) {
+  let failures = 0;
+  await repeat({ clock, signal, watches: [follower.podChanges, ...(options.watches ?? [])] }, async () => {
     let problems: readonly Problem[] = [];
-    const wake = AbortSignal.any([options.nextChange?.() ?? signal, follower.nextChange()]);
     const wanted = await follower.step().catch((error: unknown) => {
       if (failures >= maxSilentFailures) problems = follower.explain(error);
       log[failures === maxSilentFailures ? 'warn' : 'debug'](
@@ -82,8 +83,8 @@ export async function runManifests(context: ControllerContext, options: Manifest
     });
     options.site.show(options.inventory, [...problems, ...follower.problems()]);
     failures = wanted === null ? failures + 1 : 0;
-    await pause(clock, wanted ?? backoff(failures, { first: 500, max: restMilliseconds / 3 }), wake);
-  }
+    return wanted ?? backoff(failures, { first: 500, max: restMilliseconds / 3 });
+  });
   options.site.show(options.inventory, []);
   await options.site.check(options.inventory, []);
 }
@@ -93,7 +94,8 @@ class ReleaseFollower {
   readonly #options: ManifestsOptions;
   readonly #store: TrialStore;
   readonly #guard: DataGuard;
-  #change = new AbortController();
+  /** Fires when a pod may wait for the next step. */
+  readonly podChanges = new Trigger();
   #offer: Offer | null = null;
   #applied: AppliedList | null = null;
   #preparation: Preparation | null = null;
@@ -110,13 +112,7 @@ class ReleaseFollower {
     this.#context = context;
     this.#options = options;
     this.#store = new TrialStore(options, context.log);
-    this.#guard = new DataGuard(context, options, () => this.#change.abort());
-  }
-
-  /** Returns a signal that aborts when a pod may wait for the next step. */
-  nextChange(): AbortSignal {
-    this.#change = new AbortController();
-    return this.#change.signal;
+    this.#guard = new DataGuard(context, options, this.podChanges.fire);
   }
 
   /** Returns the pause before the next step; null if there was nothing to work on. */

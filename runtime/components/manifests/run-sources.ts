@@ -37,6 +37,6 @@ export async function runSources(context: ControllerContext, options: SourcesOpt
     await retireSourcesExcept(options.client, [...running.keys()]);
     settled = wanted;
   };
-  const failure = { log, message: 'the sources of manifests wait for the next attempt' };
-  await repeat({ clock, signal, everyMilliseconds: checkMilliseconds, failure }, step);
+  const failure = 'the sources of manifests wait for the next attempt';
+  await repeat({ clock, log, signal, everyMilliseconds: checkMilliseconds, failure }, step);
 }

@@ -1,11 +1,10 @@
 /** Starts the addon `monitoring`. Every node offers its programs, and one node looks after the copies. */
 
 import { AdminRefusal } from '../../admin/server.ts';
-import { pause } from '../../base/clock.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { problemIf, thisNode } from '../../base/problems/problem.ts';
 import { listedProblems } from '../../base/problems/sentences.ts';
-import { repeat } from '../../base/repeat.ts';
+import { repeat, retry } from '../../base/repeat.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
@@ -58,7 +57,6 @@ export async function start(context: ComponentContext): Promise<RunningComponent
   void untilStarted(context).then(() => {
     isStarting = false;
   });
-  let wake: (() => void) | null = null;
   return {
     lead: (term, tracked) => {
       const client = clientOf(tracked);
@@ -70,12 +68,8 @@ export async function start(context: ComponentContext): Promise<RunningComponent
         members: names,
       });
       void runHistory(term, { client, server, settings, running, isOnline: members.isOnline });
-      wake = running.wake;
-      term.signal.addEventListener('abort', () => {
-        wake = null;
-      });
+      context.configChanges.listen(running.wake, term.signal);
     },
-    onConfig: () => wake?.(),
     waitsFor: () => {
       if (node !== null && image === noImage) return explainMissingPrograms('monitoring', images);
       return isStarting ? 'Its pods are starting.' : null;
@@ -99,9 +93,8 @@ async function keepLabel(
   image: string,
   isReady: () => boolean,
 ): Promise<void> {
-  const everyMilliseconds = (wanted = 5_000) => wanted;
-  const failure = { log, message: 'the Node could not be labelled yet' };
-  await repeat({ clock, signal, everyMilliseconds, failure }, async () => {
+  const failure = 'the Node could not be labelled yet';
+  await repeat({ clock, log, signal, everyMilliseconds: 5_000, failure }, async () => {
     const own = isReady() ? observeNode() : null;
     if (own === null) return 2_000;
     await labelNode(clientOf(server), own.name, image, own.metricsPort?.toString() ?? null);
@@ -111,11 +104,11 @@ async function keepLabel(
 
 /** Resolves when a copy is ready, or when one should have been. */
 async function untilStarted({ server, clock, signal }: ComponentContext): Promise<void> {
-  for (const end = clock.now() + startMilliseconds; clock.now() < end && !signal.aborted;) {
+  const end = clock.now() + startMilliseconds;
+  await retry({ clock, signal, everyMilliseconds: 2_000 }, async () => {
     const copies = await readCopies(clientOf(server)).catch(() => []);
-    if (copies.some(({ isReady }) => isReady)) return;
-    await pause(clock, 2_000, signal);
-  }
+    return copies.some(({ isReady }) => isReady) || clock.now() >= end;
+  });
 }
 
 async function readCopies(client: ApiClient): Promise<readonly Copy[]> {

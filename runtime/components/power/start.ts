@@ -4,8 +4,7 @@
  */
 import { askAgent } from '../../admin/client.ts';
 import { powerRequestMilliseconds } from '../../admin/stop-pods.ts';
-import { pause } from '../../base/clock.ts';
-import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import { retry } from '../../base/repeat.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import { switchedOffAnnotation } from '../../kubernetes/controllers/nodes/node-object.ts';
@@ -13,7 +12,6 @@ import type { ComponentContext, RunningComponent } from '../component.ts';
 import { componentClient } from '../runner/rights.ts';
 import { powerCalls } from './calls.ts';
 
-const retryMilliseconds = 5_000;
 /** Stopped pods start again after this time, because the restart must have been called off. */
 const holdMilliseconds = 30_000;
 
@@ -52,19 +50,17 @@ export function start(context: ComponentContext): RunningComponent {
 }
 
 async function unmark(context: ComponentContext, client: ApiClient, isOver: () => boolean): Promise<void> {
-  const { nodeName, clock, signal } = context;
-  for (; !signal.aborted && !isOver(); await pause(clock, retryMilliseconds, signal)) {
-    const name = nodeName();
-    if (name === null) continue;
-    try {
+  // After a site's start, the quorum comes only with the other machines.
+  await retry(
+    { ...context, everyMilliseconds: 5_000, failure: 'the Node is still marked as off' },
+    async () => {
+      const name = context.nodeName();
+      if (isOver() || name === null) return isOver();
       const node = await client.find(refIn(resources.nodes, { name }));
-      if (stringAt(node, 'metadata', 'annotations', switchedOffAnnotation))
-        await annotate(client, name, null);
-      return;
-    } catch {
-      // After a site's start, the quorum comes only with the other machines.
-    }
-  }
+      if (node?.metadata.annotations?.[switchedOffAnnotation]) await annotate(client, name, null);
+      return true;
+    },
+  );
 }
 
 async function annotate(client: ApiClient, name: string, value: string | null): Promise<void> {

@@ -53,9 +53,10 @@ export class SiteList {
 
   async run({ signal, log }: Pick<ControllerContext, 'signal' | 'log'>): Promise<void> {
     const { clock } = this.#options;
-    const failure = { log, message: 'the list of problems was not stored' };
-    await repeat({ clock, signal, everyMilliseconds: roundMilliseconds, waitsFirst: true, failure }, () =>
-      this.#round(),
+    const failure = 'the list of problems was not stored';
+    await repeat(
+      { clock, log, signal, everyMilliseconds: roundMilliseconds, waitsFirst: true, failure },
+      () => this.#round(),
     );
   }
 

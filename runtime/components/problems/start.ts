@@ -49,7 +49,10 @@ export function start(context: ComponentContext): RunningProblems {
     ...delays.look(nodeProblems()),
   ];
   // On a slow machine, `trivet status` cannot wait for the list, and gets the one from this loop.
-  void repeat({ clock, signal, everyMilliseconds: tickMilliseconds, waitsFirst: true }, () => due(0));
+  void repeat(
+    { clock, signal, everyMilliseconds: tickMilliseconds, waitsFirst: true },
+    async () => void (await due(0)),
+  );
   return {
     due,
     isDue: (problem) =>

@@ -22,7 +22,6 @@ export async function start(context: ComponentContext): Promise<RunningComponent
   const { port, problems, stop } = openAddonPort('registry', context, client, serveRegistry(site, login));
   void keepLogin(context, login);
   return {
-    onConfig: () => port.wake(),
     waitsFor: () =>
       (port.open ?? port.problem) === null || login.username === null
         ? 'The registry waits for its certificate and its password.'
@@ -45,8 +44,8 @@ export async function start(context: ComponentContext): Promise<RunningComponent
 /** Creates the Secret before the first request, and again after the user has deleted it. */
 async function keepLogin({ serving, clock, log, signal }: ComponentContext, login: Login): Promise<void> {
   const everyMilliseconds = () => (login.username === null ? 2_000 : 30_000);
-  const failure = { log, message: 'the login of the registry cannot be created' };
-  await repeat({ clock, signal, everyMilliseconds, failure }, async () => {
+  const failure = 'the login of the registry cannot be created';
+  await repeat({ clock, log, signal, everyMilliseconds, failure }, async () => {
     if (serving.obstacle === null) await login.provide();
   });
 }

@@ -47,20 +47,20 @@ export function start(context: ComponentContext): RunningComponent {
     if (minutes > 0) access.update();
     else clock.after(farewellMilliseconds, () => access.update());
   };
-  const failure = { log, message: 'the addon remote-access will try again' };
+  const failure = 'the addon remote-access will try again';
   const everyMilliseconds = () => (key.value === null ? 1_000 : roundMilliseconds);
   // The loops are separate, because a request to the API can hang while the quorum is lost.
-  void repeat({ clock, signal, everyMilliseconds, failure }, async () => {
+  void repeat({ clock, log, signal, everyMilliseconds, failure }, async () => {
     if (members.ownRole() === 'refused') await key.erase();
     else if (serving.obstacle === null) await key.refresh(signal);
     access.update();
   });
-  void repeat({ clock, signal, everyMilliseconds: roundMilliseconds, failure }, async () => {
+  void repeat({ clock, log, signal, everyMilliseconds: roundMilliseconds, failure }, async () => {
     if (opening.now().millisecondsLeft > 0) await compareWithOthers(context, opening);
     await apply();
   });
+  context.configChanges.listen(() => access.update(), signal);
   return {
-    onConfig: () => access.update(),
     waitsFor: () => (key.value === null && !key.isDamaged && access.obstacle() === null ? noKey : null),
     problems: () => access.problems(),
     details: () => [access.status().text],

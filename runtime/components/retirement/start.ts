@@ -4,9 +4,8 @@
  */
 
 import { askAgent } from '../../admin/client.ts';
-import { pause } from '../../base/clock.ts';
-import { messageOf } from '../../base/message-of.ts';
 import { problemOf } from '../../base/problems/problem.ts';
+import { repeat } from '../../base/repeat.ts';
 import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
@@ -56,7 +55,6 @@ async function run(
   client: ApiClient,
 ): Promise<void> {
   let record: SiteRecord | null = null;
-  let logged = '';
   const round = async (): Promise<void> => {
     const { expect, retireAfterMinutes = defaultMinutes } = context.config().cluster;
     const [members, cluster] = [context.members.known(), context.members.cluster()];
@@ -90,13 +88,13 @@ async function run(
     if (Object.entries(data).every(([key, text]) => stored(key) === text)) return;
     await applyConfigMap(client, recordRef, data);
   };
-  for (; !signal.aborted; await pause(clock, roundMilliseconds, signal))
-    await round().catch((error: unknown) => {
+  const failure = 'replaced machines wait for the next attempt';
+  await repeat({ clock, log, signal, everyMilliseconds: roundMilliseconds, failure }, () =>
+    round().catch((error: unknown) => {
       record = null;
-      if (signal.aborted || logged === messageOf(error)) return;
-      logged = messageOf(error);
-      log.info({ error: logged }, 'replaced machines wait for the next attempt');
-    });
+      throw error;
+    }),
+  );
 }
 
 /** Returns a line for each member that must stay because of its data. */

@@ -8,6 +8,7 @@ import { type Clock, pause } from '../../base/clock.ts';
 import type { Log } from '../../base/logging/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { heldFile, previousSystemFacts } from '../../base/previous-release.ts';
+import { repeat, Trigger } from '../../base/repeat.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { awaitContacts, noContacts } from '../../machine/updates/contacts.ts';
@@ -25,7 +26,7 @@ import { fallbackOf, planOwnSlot, type SlotAction } from './plan-own-slot.ts';
 import { blankOfferOf } from './site-version.ts';
 import { publishedSource } from './source-credentials.ts';
 import { departureOf, type RolloutState } from './state.ts';
-import { followStateChanges } from './state-changes.ts';
+import { followState, minPauseMilliseconds } from './state-changes.ts';
 import { readStored } from './stored-state.ts';
 import type { Return } from './turn.ts';
 
@@ -74,15 +75,17 @@ export function startOwnMachine(options: OwnMachineOptions): {
 
 async function keepUp(machine: OwnMachine, options: OwnMachineOptions, signal: AbortSignal): Promise<void> {
   const { client, clock, log } = options;
-  const pauseUntilChange = followStateChanges(client, { clock, log, signal });
-  while (!signal.aborted) {
+  const failure = 'the state of the updates cannot be read now';
+  const pauses = { minPauseMilliseconds, everyMilliseconds: restMilliseconds };
+  const changes = new Trigger();
+  void followState(client, { clock, log, signal }, changes.fire);
+  await repeat({ clock, log, signal, watches: [changes], ...pauses, failure }, async () => {
     const isBusy = await machine.step().catch((error: unknown) => {
-      log.debug({ error: messageOf(error) }, 'the state of the updates cannot be read now');
       machine.publishAgain();
-      return false;
+      throw error;
     });
-    await pauseUntilChange(isBusy ? busyMilliseconds : restMilliseconds);
-  }
+    return isBusy ? busyMilliseconds : restMilliseconds;
+  });
 }
 
 /** Whether this version reaches a contact for whose loss the machine has fallen back. */

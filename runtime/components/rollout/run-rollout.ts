@@ -5,9 +5,8 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { pause } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { repeat } from '../../base/repeat.ts';
+import { repeat, Trigger } from '../../base/repeat.ts';
 import { compareVersions } from '../../base/version-order.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
@@ -30,7 +29,7 @@ import { planRollout, type RolloutPlan } from './plan-rollout.ts';
 import { cordon, endSurges, movePods, observeDrain, uncordon } from './run-drain.ts';
 import type { ReadSource } from './source.ts';
 import { departureOf, forSource, type RolloutState } from './state.ts';
-import { followStateChanges } from './state-changes.ts';
+import { followState, minPauseMilliseconds } from './state-changes.ts';
 import { Stopwatch } from './stopwatch.ts';
 import { readStored, type StoredState, writeStored } from './stored-state.ts';
 import { explainClosed, type Windows } from './window.ts';
@@ -66,10 +65,11 @@ const retryMilliseconds = 300_000;
 export async function runRollout(context: ControllerContext, options: RolloutOptions): Promise<void> {
   const { signal, clock, log } = context;
   const rollout = new Rollout(context, options);
-  const everyMilliseconds = (isBusy = true) => (isBusy ? busyMilliseconds : restMilliseconds);
-  const pause = (milliseconds: number) => rollout.pause(milliseconds);
-  const failure = { log, message: 'the update of the cluster waits for the next attempt' };
-  await repeat({ clock, signal, everyMilliseconds, failure, pause }, () => rollout.step());
+  const pauses = { minPauseMilliseconds, everyMilliseconds: busyMilliseconds };
+  const failure = 'the update of the cluster waits for the next attempt';
+  await repeat({ clock, log, signal, watches: [rollout.changes], ...pauses, failure }, async () =>
+    (await rollout.step()) ? busyMilliseconds : restMilliseconds,
+  );
 }
 
 class Rollout {
@@ -91,16 +91,12 @@ class Rollout {
   #refusal: string | null = null;
   readonly #stopwatch = new Stopwatch();
   /** Set once a machine runs an image of Trivet, because other clusters need no watch. */
-  #pauseUntilChange: ((milliseconds: number) => Promise<void>) | null = null;
+  #following: Promise<void> | null = null;
+  readonly changes = new Trigger();
 
   constructor(context: ControllerContext, options: RolloutOptions) {
     this.#context = context;
     this.#options = options;
-  }
-
-  pause(milliseconds: number): Promise<void> {
-    const { clock, signal } = this.#context;
-    return this.#pauseUntilChange?.(milliseconds) ?? pause(clock, milliseconds, signal);
   }
 
   /** Returns whether a machine is being updated. */
@@ -112,7 +108,7 @@ class Rollout {
     const systems = nodes.lister.all().flatMap((node) => factsIn(node) ?? []);
     const stored = systems.length === 0 ? null : await readStored(client);
     if (stored === null) return false;
-    this.#pauseUntilChange ??= followStateChanges(client, this.#context);
+    this.#following ??= followState(client, this.#context, this.changes.fire);
     const source = newestSource(systems);
     const known = source?.hasCredentials ? forSource(stored.state, source) : stored.state;
     // The step that has read the index may have failed before its write.

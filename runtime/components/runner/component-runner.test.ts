@@ -33,7 +33,12 @@ t.test('a component is loaded, informed and stopped as the settings change', asy
   let isEnabled = false;
   const load = async (): Promise<ComponentModule> => {
     note('load');
-    return { start: () => ({ onConfig: () => note('config'), stop: note }) };
+    return {
+      start: ({ configChanges, signal }) => {
+        configChanges.listen(() => note('config'), signal);
+        return { stop: note };
+      },
+    };
   };
   const { runner, update } = await run(t, [{ name: 'a', isEnabled: () => isEnabled, load }]);
   t.strictSame(events, []);

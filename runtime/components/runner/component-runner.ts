@@ -5,6 +5,7 @@ import type { AddonStatus } from '../../admin/addons.ts';
 import { type AdminCall, AdminRefusal, dispatch } from '../../admin/server.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { delayOf, sentencesOf } from '../../base/problems/problem.ts';
+import { Trigger } from '../../base/repeat.ts';
 import type { MetricPage } from '../../kubernetes/apiserver/metrics/metric-page.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import type { PageFolder } from '../../kubernetes/node/connections/agent-pages.ts';
@@ -35,6 +36,7 @@ export class ComponentRunner {
   readonly #elect: Elect;
   readonly #rights = new Map<string, RightsGuard>();
   readonly #workloads = new Latest<ControllerContext & { readonly server: Server }>();
+  readonly #configChanges = new Trigger();
   #isClosed = false;
 
   /** Nothing starts before the first call of `update`. */
@@ -55,6 +57,7 @@ export class ComponentRunner {
   /** Call this after each change of the configuration. */
   update(): void {
     for (const supervisor of this.#supervisors) supervisor.update();
+    this.#configChanges.fire();
   }
 
   /** Tells the components that this node holds the lease `workloads`, until `context.signal` aborts. */
@@ -200,6 +203,7 @@ export class ComponentRunner {
       ...this.#services,
       signal,
       guard,
+      configChanges: { listen: (listener, until) => this.#configChanges.listen(guard(listener), until) },
       server: rights.server(scope.server(server)),
       members: { ...members, listen: (listener) => members.listen(guard(listener)) },
       use,

@@ -74,11 +74,9 @@ export class Supervisor {
     return this.#options.clock.now() - atMilliseconds < 1.25 * maxPauseMilliseconds;
   }
 
-  /** Starts, stops or informs the component, as the configuration requires. */
+  /** Starts or stops the component, as the configuration requires. */
   update(): void {
     if (!this.isEnabled) return void this.#end();
-    const run = this.current.value;
-    run?.scope.attempt(() => run.running.onConfig?.());
     this.#loop ??= this.#keepRunning();
   }
 
@@ -124,7 +122,7 @@ export class Supervisor {
   }
 
   async #runOnce(): Promise<void> {
-    const { start, standForLeader, config, clock, log } = this.#options;
+    const { start, standForLeader, clock, log } = this.#options;
     const ending = new AbortController();
     const { signal } = ending;
     setMaxListeners(0, signal);
@@ -139,9 +137,7 @@ export class Supervisor {
     this.#end = restart;
     const run = { signal, scope, restart };
     const live = async (): Promise<void> => {
-      const first = config();
       const running = await start(run);
-      if (config() !== first && !signal.aborted) scope.attempt(() => running.onConfig?.());
       this.current.set({ ...run, running });
       if (!signal.aborted) this.#runsSince = Math.min(this.#runsSince, clock.now());
       const led = standForLeader(run, running);

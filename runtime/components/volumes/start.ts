@@ -3,6 +3,7 @@
 import path from 'node:path';
 import { askHelper } from '../../base/helper.ts';
 import { problemOf, thisNode } from '../../base/problems/problem.ts';
+import { repeat } from '../../base/repeat.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
@@ -10,7 +11,6 @@ import { isExternal } from '../../kubernetes/controllers/volumes/external-volume
 import { defaultTrashDays, trashKeeper } from '../../kubernetes/node/volumes/empty-trash.ts';
 import { mountedDisks } from '../../kubernetes/node/volumes/volume-data.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
-import { repeatTask } from '../storage/repeat-task.ts';
 import { mayOffer } from './disks/await-offers.ts';
 import { diskCalls, offerCalls } from './disks/calls.ts';
 import type { DiskNode } from './disks/disk-node.ts';
@@ -32,10 +32,15 @@ export function start(context: ComponentContext): RunningComponent {
   // The container engine starts only after the disks.
   const keeper = new DiskKeeper(node, () => nodeName() !== null && !runningNode()?.problem());
   const keepTrash = trashKeeper(node(), clock.now);
-  void repeatTask(context, roundMilliseconds, () => runningNode() && keeper.lookIfDue());
-  void repeatTask(context, roundMilliseconds, () => {
+  const loop = {
+    ...context,
+    everyMilliseconds: roundMilliseconds,
+    failure: 'the disks could not be checked',
+  };
+  void repeat(loop, async () => void (runningNode() && (await keeper.lookIfDue())));
+  void repeat(loop, async () => {
     const { podsDirectory, trashDays } = node();
-    return Promise.all(mountedDisks(podsDirectory).map(({ top }) => keepTrash(top, trashDays)));
+    await Promise.all(mountedDisks(podsDirectory).map(({ top }) => keepTrash(top, trashDays)));
   });
   const requests = () => import('./disks/requests.ts');
   const orders = () => import('./disks/disk-requests.ts');

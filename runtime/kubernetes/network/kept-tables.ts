@@ -53,8 +53,8 @@ export function keepTables({ ask, clock, log, signal }: KeptTablesOptions): Kept
       onLost();
     }
   };
-  const failure = { log, message: 'the rules of this node cannot be checked' };
-  void repeat({ clock, signal, everyMilliseconds, failure }, check);
+  const failure = 'the rules of this node cannot be checked';
+  void repeat({ clock, log, signal, everyMilliseconds, failure }, check);
   return {
     keep: (owner, onLost) => async (input, tables) => {
       written.delete(owner);

@@ -14,7 +14,8 @@ import { masterUser } from '../../kubernetes/client/open-context.ts';
 import { until } from '../../testing/until.ts';
 import { openDashboardNode } from './testing/dashboard-node.ts';
 
-const { client, settings, state, links, ask, signIn, dashboard, restart } = await openDashboardNode(t);
+const { client, settings, state, links, ask, signIn, dashboard, configChanges, restart } =
+  await openDashboardNode(t);
 const codeOf = async (...words: Parameters<typeof ask>) => (await ask(...words)).code;
 const reader = { namespace: 'shop', name: 'reader' };
 
@@ -160,7 +161,7 @@ t.test('a user sees only what RBAC allows, also after a restart without a quorum
 
 t.test('a missing Secret is reported, and is used when it exists', async (t) => {
   settings.tlsSecret = 'own';
-  dashboard().onConfig?.();
+  configChanges.fire();
   t.match(
     await until('a warning', () => dashboard().problems?.().map(sentencesOf)[0]),
     /own does not exist.*create secret tls own/,
@@ -172,7 +173,7 @@ t.test('a missing Secret is reported, and is used when it exists', async (t) => 
     resources.secrets,
     filledSecret({ metadata: { namespace: 'kube-system', name: 'own' } }, pair, ''),
   );
-  dashboard().onConfig?.();
+  configChanges.fire();
   state.ca = authority.chain;
   t.equal(await until('the certificate is used', () => codeOf('GET /')), 200);
   t.same(dashboard().problems?.(), []);
@@ -182,7 +183,7 @@ t.test('an occupied port is reported, and is opened when it is free', async (t) 
   const other = net.createServer().listen(0, '127.0.0.1');
   await once(other, 'listening');
   settings.port = (other.address() as net.AddressInfo).port;
-  dashboard().onConfig?.();
+  configChanges.fire();
   t.match(
     await until('a warning', () => dashboard().problems?.().map(sentencesOf)[0]),
     /it is in use.*--set port=/,
@@ -198,7 +199,7 @@ t.test('the end of the site’s CA is reported', async (t) => {
   const ending = await createAuthority('company');
   lastingDates.notAfter = notAfter;
   await client.update(resources.secrets, filledSecret(await client.get(authorityRef), ending, 'itself'));
-  dashboard().onConfig?.();
+  configChanges.fire();
   t.match(
     await until('a warning', () => dashboard().problems?.().map(sentencesOf)[0]),
     /needs a new CA of the site.*expires at.*trivet-site-ca/,

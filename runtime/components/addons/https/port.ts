@@ -1,6 +1,6 @@
 /** Keeps an addon's HTTPS port open with the current certificate, and says why if it cannot. */
-import { pause } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
+import { repeat } from '../../../base/repeat.ts';
 import { within } from '../../../base/within.ts';
 import { addonSettings } from '../../../config/addons/list.ts';
 import type { HttpHandler } from '../../../kubernetes/apiserver/http/exchange.ts';
@@ -8,7 +8,10 @@ import { type Listener, openListener } from '../../../kubernetes/apiserver/http/
 import type { ComponentContext } from '../../component.ts';
 import type { CertificateOptions, CertificateSource, PortCertificate } from './certificate.ts';
 
-type Context = Pick<ComponentContext, 'config' | 'serving' | 'members' | 'nodeName' | 'clock' | 'signal'> &
+type Context = Pick<
+  ComponentContext,
+  'config' | 'configChanges' | 'serving' | 'members' | 'nodeName' | 'clock' | 'signal'
+> &
   Pick<CertificateOptions, 'addon'>;
 
 /** The memory of all connections. Above it, those of the client that holds the most are closed. */
@@ -24,7 +27,6 @@ export class AddonPort {
   readonly #handle: HttpHandler;
   #listener: (Listener & { readonly wanted: number }) | null = null;
   #renewal: Promise<boolean> | null = null;
-  #wake = new AbortController();
   /** Null while the port is closed. */
   open: { readonly port: number; readonly certificate: PortCertificate } | null = null;
   problem: string | null = null;
@@ -37,27 +39,14 @@ export class AddonPort {
 
   /** Resolves when the component has stopped, and the port is closed. */
   async run(): Promise<void> {
-    const { clock, signal } = this.#context;
+    const { clock, signal, configChanges } = this.#context;
     const lateMilliseconds = clock.now() + patienceMilliseconds;
-    signal.addEventListener('abort', () => this.wake());
-    try {
-      while (!signal.aborted) {
-        this.#wake = new AbortController();
-        const isRenewed = await within(retryMilliseconds, this.#renew());
-        if (signal.aborted) return;
-        if (this.#source.current !== null || isRenewed || clock.now() > lateMilliseconds)
-          await this.#listen(await this.#source.provide());
-        const isSettled = isRenewed && this.problem === null;
-        await pause(clock, isSettled ? checkMilliseconds : retryMilliseconds, this.#wake.signal);
-      }
-    } finally {
-      this.#close();
-    }
-  }
-
-  /** Checks port and certificate now. */
-  wake(): void {
-    this.#wake.abort();
+    await repeat({ clock, signal, watches: [configChanges] }, async () => {
+      const isRenewed = await within(retryMilliseconds, this.#renew());
+      const mayListen = this.#source.current !== null || isRenewed || clock.now() > lateMilliseconds;
+      if (mayListen && !signal.aborted) await this.#listen(await this.#source.provide());
+      return isRenewed && this.problem === null ? checkMilliseconds : retryMilliseconds;
+    }).finally(() => this.#close());
   }
 
   async #renew(): Promise<boolean> {

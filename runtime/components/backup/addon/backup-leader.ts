@@ -1,7 +1,8 @@
 /** Makes the backups of the addon when they are due, and records their results. Runs on one node. */
 
-import { pause, timeOf } from '../../../base/clock.ts';
+import { timeOf } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
+import { repeat } from '../../../base/repeat.ts';
 import { faultsOf } from '../../../cluster/backup/manifest.ts';
 import { addonSettings } from '../../../config/addons/list.ts';
 import { readSchedule, type Schedule } from '../../../kubernetes/controllers/cron-jobs/schedule.ts';
@@ -72,10 +73,9 @@ export class BackupLeader {
   async followSchedule(): Promise<void> {
     const { clock, members, log } = this.#site;
     const check = new BucketCheck(this.#site);
-    for (;;) {
-      await pause(clock, lookMilliseconds, this.signal);
-      if (this.signal.aborted) return;
-      if (!members.isTimeAgreed()) continue;
+    const loop = { clock, signal: this.signal, everyMilliseconds: lookMilliseconds, waitsFirst: true };
+    await repeat(loop, async () => {
+      if (!members.isTimeAgreed()) return;
       await this.inTurn(async () => {
         const record = await this.#read();
         const bucketProblem = await check.runIfDue(this.signal);
@@ -84,7 +84,7 @@ export class BackupLeader {
         const why = record.address === '' ? null : whyDue(record, scheduleOf(this.#site), clock.wallNow());
         if (why !== null && !(await this.#waitsForOther())) await this.backUp(why);
       }).catch((error: unknown) => log.warn({ error: messageOf(error) }, 'a backup has failed'));
-    }
+    });
   }
 
   /** Call this through `inTurn`. */

@@ -3,9 +3,8 @@
  * After a power cut, the work continues with the missing blobs.
  */
 
-import { backoff } from '../../../base/backoff.ts';
-import { pause } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
+import { retry } from '../../../base/repeat.ts';
 import { perform } from '../../../kubernetes/client/writes.ts';
 import type { ImageSite } from '../../images/site.ts';
 import { hexOf } from '../../images/store/blob-store.ts';
@@ -15,33 +14,22 @@ import { openSession, type Session } from '../restic/session.ts';
 import type { BackupContext } from '../site.ts';
 import { type ImageOrder, imageOrderRef, readImageOrders } from './image-order.ts';
 
-const [retryMilliseconds, maxRetryMilliseconds] = [5_000, 300_000];
-
 /** Resolves when there is no order. An order is never made while the cluster runs. */
 export async function restoreImages(
   site: BackupContext,
   signal: AbortSignal,
   report: (warnings: string[]) => void,
 ): Promise<void> {
-  let orders: readonly ImageOrder[] = [];
-  for (let attempt = 1; !signal.aborted; attempt += 1) {
-    try {
-      orders = await readImageOrders(site.client);
-      for (const order of orders) {
-        report(['The loaded images are being restored. Their pods start afterwards.']);
-        await carryOut(site, order, signal);
-      }
-      break;
-    } catch (error) {
-      if (orders.length > 0) report([`The loaded images could not be restored yet. ${messageOf(error)}`]);
-      const wait = backoff(attempt - 1, {
-        first: retryMilliseconds,
-        max: maxRetryMilliseconds,
-        growth: 'linear',
+  await retry({ ...site, signal, failure: 'the loaded images are not restored yet' }, async () => {
+    for (const order of await readImageOrders(site.client)) {
+      report(['The loaded images are being restored. Their pods start afterwards.']);
+      await carryOut(site, order, signal).catch((error: unknown) => {
+        report([`The loaded images could not be restored yet. ${messageOf(error)}`]);
+        throw error;
       });
-      await pause(site.clock, wait, signal);
     }
-  }
+    return true;
+  });
   report([]);
 }
 

@@ -13,6 +13,7 @@ import { replacementIdOf } from '../../../kubernetes/controllers/volumes/restore
 import { noSpace } from '../restic/output.ts';
 import { orderRef } from '../restore/orders.ts';
 import type { BackupContext } from '../site.ts';
+import { followingClaims } from '../site.ts';
 import type { Replacement, Step } from './replacement.ts';
 import {
   isOver,
@@ -36,9 +37,8 @@ const unrecordedMilliseconds = 60_000;
 const resultMilliseconds = 86_400_000;
 
 export async function runReplacements(site: BackupContext, term: ControllerContext): Promise<void> {
-  const { informers, clock, log, signal } = term;
+  const { informers, clock, signal } = term;
   const claims = informers.of(resources.persistentVolumeClaims);
-  await claims.synced;
   const started = new Set<string>();
   const unrecorded = new Durations(clock.now);
   const round = async (marked: readonly ApiObject[]): Promise<void> => {
@@ -58,11 +58,12 @@ export async function runReplacements(site: BackupContext, term: ControllerConte
     unrecorded.endRound();
   };
   let mustLook = true;
-  const failure = { log, message: 'the moves and restores of PVCs could not be read' };
-  await repeat({ clock, signal, everyMilliseconds: roundMilliseconds, failure }, async () => {
+  const failure = 'the moves and restores of PVCs could not be read';
+  await repeat({ ...term, ...followingClaims(claims), failure }, async () => {
     const marked = claims.lister.all().filter(replacementIdOf);
     if (mustLook || marked.length > 0) await round(marked);
     mustLook = marked.length > 0;
+    return mustLook ? roundMilliseconds : undefined;
   });
 }
 

@@ -1,8 +1,7 @@
 /** Carries out the orders to restore claims. Runs on one node. While there are none, it sends no requests. */
 
-import { backoff } from '../../../base/backoff.ts';
-import { pause } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
+import { repeat, retry } from '../../../base/repeat.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
@@ -20,12 +19,12 @@ import {
 import { backupCalls } from '../calls.ts';
 import { placedUsersOf, selectedNodeAnnotation, stopPods } from '../claims.ts';
 import type { BackupContext } from '../site.ts';
+import { followingClaims } from '../site.ts';
 import { nodeOf } from '../volumes/plan-volumes.ts';
 import { accessRef, type Order, orderObject, orderRef, readOrders } from './orders.ts';
 import { isReady, placeIfUnused } from './place-claim.ts';
 
 const roundMilliseconds = 2_000;
-const maxRetryMilliseconds = 300_000;
 /** A restored site waits this long for its other machines. */
 const joiningMilliseconds = 600_000;
 /** By then, the controllers of a restored site have created their pods. */
@@ -40,8 +39,7 @@ export class Restores {
   /** By the ID of their order. */
   readonly #running = new Map<string, AbortController>();
   #withoutOrder: readonly string[] = [];
-  #failingSince: number | null = null;
-  #lastingFailure: string | null = null;
+  #failure: { readonly since: number; readonly message: string } | null = null;
 
   constructor(site: BackupContext, term: ControllerContext) {
     this.#site = site;
@@ -51,9 +49,9 @@ export class Restores {
 
   warnings(): readonly string[] {
     if (this.#term.signal.aborted) return [];
-    if (this.#lastingFailure !== null)
+    if (this.#failure !== null && this.#term.clock.now() - this.#failure.since >= lastingMilliseconds)
       return [
-        `Restores of PVCs cannot continue (${this.#lastingFailure}). They go on by themselves when you have removed this cause.`,
+        `Restores of PVCs cannot continue (${this.#failure.message}). They go on by themselves when you have removed this cause.`,
       ];
     return this.#withoutOrder.map(
       (key) =>
@@ -62,29 +60,22 @@ export class Restores {
   }
 
   async run(): Promise<void> {
-    const { informers, clock, signal } = this.#term;
+    const { informers, clock } = this.#term;
     const claims = informers.of(resources.persistentVolumeClaims);
-    await claims.synced;
-    for (let hasWork = true; !signal.aborted; await pause(clock, roundMilliseconds, signal)) {
+    const failure = 'the restores of PVCs cannot continue';
+    let hasWork = true;
+    await repeat({ ...this.#term, ...followingClaims(claims), failure }, async () => {
       const marked = claims.lister.all().filter((claim) => restoreIdOf(claim) || awaitedNodesOf(claim));
-      if (!hasWork && marked.length === 0) continue;
-      try {
-        hasWork = (await this.#round(marked)) || marked.length > 0;
-        this.#failingSince = null;
-        this.#lastingFailure = null;
-      } catch (error) {
-        hasWork = true;
-        this.#noteFailure(messageOf(error));
-      }
-    }
-  }
-
-  #noteFailure(error: string): void {
-    const { clock, log } = this.#term;
-    this.#failingSince ??= clock.now();
-    if (clock.now() - this.#failingSince < lastingMilliseconds) return;
-    if (this.#lastingFailure === null) log.warn({ error }, 'the restores of PVCs cannot continue');
-    this.#lastingFailure = error;
+      if (!hasWork && marked.length === 0) return undefined;
+      hasWork = true;
+      const hasOrders = await this.#round(marked).catch((error: unknown) => {
+        this.#failure = { since: this.#failure?.since ?? clock.now(), message: messageOf(error) };
+        throw error;
+      });
+      this.#failure = null;
+      hasWork = hasOrders || marked.length > 0;
+      return roundMilliseconds;
+    });
   }
 
   /** Returns whether there are orders. */
@@ -132,26 +123,25 @@ export class Restores {
   }
 
   async #restore(first: Order, claim: ApiObject, signal: AbortSignal): Promise<void> {
-    const { client, clock } = this.#site;
+    const { client } = this.#site;
     let order = first;
     const note = async (change: Partial<Order>): Promise<void> => {
       order = { ...order, ...change };
       await client.patch(orderRef(order.id), { kind: 'merge', body: orderObject(order) });
     };
-    for (let attempt = 1; !signal.aborted; attempt += 1) {
+    await retry({ ...this.#site, signal, failure: 'a PVC is not restored yet' }, async () => {
       try {
         if (order.mustStopPods)
           await stopPods(this.#site, await placedUsersOf(this.#site, claim), signal).then(() =>
             note({ mustStopPods: false }),
           );
         await backupCalls.send(this.#site, await this.#nodeFor(claim), 'backup.fill', order, signal);
-        return;
+        return true;
       } catch (error) {
         if (!signal.aborted) await note({ problem: messageOf(error) }).catch(() => {});
-        const wait = backoff(attempt - 1, { first: 5_000, max: maxRetryMilliseconds, growth: 'linear' });
-        await pause(clock, wait, signal);
+        throw error;
       }
-    }
+    });
   }
 
   /** A replicated volume is filled where its pod waits, so that it need not change its writer. */

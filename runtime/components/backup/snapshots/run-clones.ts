@@ -36,6 +36,7 @@ import { annotate, claimRefOf, refusal } from '../claims.ts';
 import { runReplacement } from '../replace/replace-volumes.ts';
 import { findClass } from '../restore/plan-size.ts';
 import type { BackupContext } from '../site.ts';
+import { followingClaims } from '../site.ts';
 import { uses } from '../volumes/plan-volumes.ts';
 import { planCopies, requireBound } from './plan-copies.ts';
 
@@ -68,11 +69,9 @@ export class Clones {
   }
 
   async run(): Promise<void> {
-    const { informers, clock, log, signal } = this.#term;
-    const claims = informers.of(resources.persistentVolumeClaims);
-    await claims.synced;
-    const failure = { log, message: 'the clones of PVCs could not be read' };
-    await repeat({ clock, signal, everyMilliseconds: roundMilliseconds, failure }, async () => {
+    const claims = this.#term.informers.of(resources.persistentVolumeClaims);
+    const failure = 'the clones of PVCs could not be read';
+    await repeat({ ...this.#term, ...followingClaims(claims), failure }, async () => {
       const all = claims.lister.all().filter((claim) => !isSet(claim.metadata, 'deletionTimestamp'));
       const waiting = all.filter((claim) => awaitsCopy(claim) && snapshotSetOf(claim) === '');
       const uids = new Set(waiting.map(({ metadata }) => metadata.uid));
@@ -80,6 +79,7 @@ export class Clones {
       for (const claim of all.filter(isHollowSnapshot))
         await perform(this.#site.client, removalOf(resources.persistentVolumeClaims, claim));
       for (const claim of waiting.filter((one) => replacementIdOf(one) === '')) await this.#try(claim);
+      return waiting.length > 0 ? roundMilliseconds : undefined;
     });
   }
 

@@ -13,7 +13,6 @@ import { type ImageSite, memberNames, sharingOf } from '../site.ts';
 import { findLoaded, type ImageParts, recordRef, type SiteImage } from '../store/record.ts';
 import { expiredRecords, findUses, maxRecords, rankKeepers, type Use } from './plan-spares.ts';
 
-const roundMilliseconds = 5_000;
 /** Copies are checked again after this time, because a node may have collected its image. */
 const checkMilliseconds = 600_000;
 const retryMilliseconds = 60_000;
@@ -36,16 +35,11 @@ export class Spares {
   async run(): Promise<void> {
     const { informers, clock, log, signal } = this.#term;
     const [pods, nodes] = [informers.of(resources.pods), informers.of(resources.nodes)];
-    await Promise.all([pods.synced, nodes.synced, this.#site.catalog.informer.synced]);
-    let dueAt = 0;
-    for (const informer of [pods, nodes])
-      informer.listen(() => {
-        dueAt = 0;
-      });
-    const failure = { log, message: 'the copies of pulled images could not be checked' };
-    await repeat({ clock, signal, everyMilliseconds: roundMilliseconds, failure }, async () => {
-      if (clock.now() < dueAt || memberNames(this.#site).length < copies) return;
-      dueAt = clock.now() + retryMilliseconds;
+    await this.#site.catalog.informer.synced;
+    const pauses = { minPauseMilliseconds: 5_000, everyMilliseconds: retryMilliseconds };
+    const failure = 'the copies of pulled images could not be checked';
+    await repeat({ clock, log, signal, watches: [pods, nodes], ...pauses, failure }, async () => {
+      if (memberNames(this.#site).length < copies) return;
       const architectures = new Map(
         nodes.lister.all().map(({ metadata, status }) => [metadata.name, status?.nodeInfo?.architecture]),
       );

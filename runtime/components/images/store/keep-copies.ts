@@ -1,15 +1,14 @@
 /** Makes this node's blobs agree with the catalog: fetches loaded images, and deletes what nobody needs. */
 
-import { backoff } from '../../../base/backoff.ts';
-import { pause } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { type Problem, problemOf, thisNode } from '../../../base/problems/problem.ts';
+import { repeat } from '../../../base/repeat.ts';
 import { fetchBlobs } from '../peers/fetch-blobs.ts';
 import type { ImageSite } from '../site.ts';
 import { roomIn } from './blob-store.ts';
 import { recordIn, type SiteImage } from './record.ts';
 
-const [roundMilliseconds, retryMilliseconds] = [60_000, 5_000];
+const roundMilliseconds = 60_000;
 /** An unfinished upload stays this long, so that it can be resumed. */
 const graceMilliseconds = { usual: 24 * 3_600_000, shortOfSpace: 600_000 };
 /** Margins for `roomIn`. Spare copies go before the node collects images, and return only well after that. */
@@ -19,7 +18,6 @@ export class Copies {
   readonly #site: ImageSite;
   /** The blobs of changed and removed records. */
   readonly #released = new Set<string>();
-  #wake = new AbortController();
   readonly #lacks: (copy: SiteImage) => Promise<boolean>;
   #problems: readonly Problem[] = [];
   #failedRounds = 0;
@@ -28,14 +26,11 @@ export class Copies {
   constructor(site: ImageSite, lacks: (copy: SiteImage) => Promise<boolean>) {
     this.#lacks = lacks;
     this.#site = site;
-    site.signal.addEventListener('abort', () => this.#wake.abort());
-    site.members.listen(() => this.#wake.abort());
     site.catalog.informer.listen(({ old, next }) => {
       for (const { digest } of recordIn(old)?.blobs ?? []) this.#released.add(digest);
       for (const { digest } of recordIn(next)?.blobs ?? []) site.blobs.release(digest);
       // A round may be busy with a long copy. The next one repeats a failed write.
       site.catalog.save().catch(() => {});
-      this.#wake.abort();
     });
   }
 
@@ -45,10 +40,8 @@ export class Copies {
   }
 
   async run(): Promise<void> {
-    const { catalog, clock, signal } = this.#site;
-    await catalog.informer.synced;
-    while (!signal.aborted) {
-      this.#wake = new AbortController();
+    const { catalog, members, clock, signal } = this.#site;
+    await repeat({ clock, signal, watches: [catalog.informer, members] }, async () => {
       this.#problems = await this.#round().catch((error: unknown) => [
         problemOf(
           'ImageNotCopied',
@@ -57,16 +50,10 @@ export class Copies {
         ),
       ]);
       this.#failedRounds = this.#problems.length > 0 ? this.#failedRounds + 1 : 0;
-      const wait =
-        this.#failedRounds === 0
-          ? roundMilliseconds
-          : backoff(this.#failedRounds - 1, {
-              first: retryMilliseconds,
-              max: roundMilliseconds,
-              growth: 'linear',
-            });
-      await pause(clock, wait, this.#wake.signal);
-    }
+      return this.#failedRounds === 0
+        ? roundMilliseconds
+        : Math.min(this.#failedRounds * 5_000, roundMilliseconds);
+    });
   }
 
   async #round(): Promise<readonly Problem[]> {

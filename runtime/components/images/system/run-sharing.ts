@@ -3,9 +3,9 @@
  * node. While all machines run the same version, it copies and writes nothing.
  */
 
-import { pause } from '../../../base/clock.ts';
 import { randomFraction } from '../../../base/host/random.ts';
 import { messageOf } from '../../../base/message-of.ts';
+import { repeat } from '../../../base/repeat.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { openInformer } from '../../../kubernetes/client/machinery/informer.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
@@ -36,29 +36,28 @@ export async function runSharing(
   });
   const wanting = [trials, ...workloadResources.map((resource) => informers.of(resource))];
   const nodes = informers.of(resources.nodes);
-  await Promise.all([...wanting, nodes, site.catalog.informer].map(({ synced }) => synced));
+  await site.catalog.informer.synced;
   let wanted: readonly string[] | null = null;
   for (const informer of wanting)
     informer.listen(({ old, next }) => {
       if (wanted !== null && wantedBy([old]).join() !== wantedBy([next]).join()) wanted = null;
     });
   const grace = new Grace();
-  for (
-    let last = { situation: '', dueAt: 0 };
-    !signal.aborted;
-    await pause(clock, lookMilliseconds, signal)
-  ) {
+  let last = { situation: '', dueAt: 0 };
+  const watches = [...wanting, nodes, site.members];
+  await repeat({ clock, signal, watches, minPauseMilliseconds: lookMilliseconds }, async () => {
     wanted ??= wantedBy(wanting.flatMap(({ lister }) => lister.all()));
     const starts = nodes.lister.all().map(({ status }) => status?.nodeInfo);
     const situation = JSON.stringify([wanted, onlinePeers(site), starts]);
-    if (memberNames(site).length === 0 || (situation === last.situation && clock.now() < last.dueAt))
-      continue;
+    if (memberNames(site).length === 0) return lookMilliseconds;
+    if (situation === last.situation && clock.now() < last.dueAt) return last.dueAt - clock.now();
     const state = await share(site, { wanted, grace, signal }).catch((error: unknown) => {
       log.debug({ error: messageOf(error) }, 'the images of the system could not be shared');
       return 'busy' as const;
     });
     last = { situation, dueAt: clock.now() + surveyMilliseconds[state] };
-  }
+    return surveyMilliseconds[state];
+  });
 }
 
 interface Round {

@@ -3,6 +3,8 @@
 import { timeOf } from '../../../base/clock.ts';
 import type { Log } from '../../../base/logging/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
+import type { Input } from '../../../base/repeat.ts';
+import { repeat } from '../../../base/repeat.ts';
 import type { Typed } from '../../../kubernetes/api/objects/object-bytes.ts';
 import type { Node } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { ApiError } from '../../../kubernetes/api/status.ts';
@@ -15,13 +17,11 @@ import type { ComponentContext, Server } from '../../component.ts';
 import { gatewayGroup } from '../../ingress-api/gateway-api.ts';
 import { isMarked, servingAnnotation } from '../../ingress-api/serving-nodes.ts';
 import { componentClient } from '../../runner/rights.ts';
-import { type Repeated, repeatOnChange } from '../repeat-on-change.ts';
 import { addressesOf, type ClusterView } from './addresses.ts';
 import { planOwnObjects } from './own-objects.ts';
 import { planStatus } from './plan-status.ts';
 
 const retryMilliseconds = 5_000;
-const never = Number.POSITIVE_INFINITY;
 
 export function ingressClient(server: Server): ApiClient {
   return componentClient(server, 'trivet-ingress/1');
@@ -30,8 +30,9 @@ export function ingressClient(server: Server): ApiClient {
 export function runStatus(
   { informers, clock, log, signal }: ControllerContext,
   server: Server,
+  inputs: readonly Input[],
   observe: () => ClusterView | null,
-): Repeated {
+): Promise<void> {
   const client = ingressClient(server);
   const send = writer(client, log, signal);
   const record = eventRecorder({ client, component: 'trivet-ingress', clock, log });
@@ -40,7 +41,7 @@ export function runStatus(
   });
   /** Each problem gets one event, so that a cluster at rest writes nothing. */
   let reported: ReadonlyMap<string, unknown> = new Map();
-  const repeated = repeatOnChange(clock, signal, async () => {
+  return repeat({ clock, signal, watches: [...inputs, definitions] }, async () => {
     const view = observe();
     if (view === null) return retryMilliseconds;
     const [definition] = definitions.lister.all();
@@ -60,24 +61,22 @@ export function runStatus(
           message,
         });
     reported = problems;
-    return writes.length > 0 ? retryMilliseconds : never;
+    return writes.length > 0 ? retryMilliseconds : undefined;
   });
-  definitions.listen(repeated.wake);
-  return repeated;
 }
 
 /** @param observe `isServing` is null while it is unknown */
 export function markNode(
   { server, clock, log, signal }: ComponentContext,
+  applied: Input,
   observe: () => { readonly node: Typed<Node> | null; readonly isServing: boolean | null },
-): Repeated {
+): Promise<void> {
   const send = writer(ingressClient(server), log, signal);
-  return repeatOnChange(clock, signal, async () => {
+  return repeat({ clock, signal, watches: [applied] }, async () => {
     const { node, isServing } = observe();
     const bootId = node?.status?.nodeInfo?.bootID;
     if (node && bootId !== undefined && isServing !== null && isMarked(node) !== isServing)
       await send([markWrite(node, isServing ? bootId : null)]);
-    return never;
   });
 }
 

@@ -2,6 +2,7 @@
 import type { Test } from 'tap';
 import { realClock } from '../../../base/clock.ts';
 import { createLog } from '../../../base/logging/log.ts';
+import { Trigger } from '../../../base/repeat.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { openContext } from '../../../kubernetes/client/open-context.ts';
@@ -70,7 +71,9 @@ export async function openAddon(
     ingressSources: ['127.0.1.0'],
   };
   const addons: Record<string, object> = {};
+  const configChanges = new Trigger();
   const context = {
+    configChanges,
     ...shared,
     config: () => ({ addons }),
     ranges: () => ({ pods: '127.0.0.0/16' }),
@@ -92,5 +95,5 @@ export async function openAddon(
       },
       20,
     );
-  return { ...shared, addon, addons, get, stop, untilStatus, copy, ports, term };
+  return { ...shared, addon, addons, configChanges, get, stop, untilStatus, copy, ports, term };
 }

@@ -1,8 +1,8 @@
 /** Runs the floating addresses of a component on this node. */
 
-import { pause } from '../../../base/clock.ts';
 import type { Problem } from '../../../base/problems/problem.ts';
 import { problemOf } from '../../../base/problems/problem.ts';
+import { repeat } from '../../../base/repeat.ts';
 import { findCloud } from '../../../config/collect/clouds.ts';
 import { readDmi } from '../../../config/collect/read-dmi.ts';
 import type { ComponentContext } from '../../component.ts';
@@ -39,14 +39,12 @@ export function runFloating(context: ComponentContext, group: Group, wanted: () 
     isServing: () => serving.obstacle === null,
     isLost: (owner) => members.known()?.some(({ id, isOnline }) => id === owner && isOnline) === false,
   });
-  void (async () => {
-    for (let ticks = 0; !signal.aborted; ticks += 1) {
-      if (ticks % linksTicks === 0) links = null;
-      // The leader's side takes the addresses, and may not hear this node's ARP, while visitors hear both.
-      await keeper.tick(members.isCutOff() ? new Map() : wanted());
-      await pause(clock, timing.tickMilliseconds, signal);
-    }
-  })();
+  let ticks = 0;
+  void repeat({ clock, signal, everyMilliseconds: timing.tickMilliseconds }, async () => {
+    if (ticks++ % linksTicks === 0) links = null;
+    // The leader's side takes the addresses, and may not hear this node's ARP, while visitors hear both.
+    await keeper.tick(members.isCutOff() ? new Map() : wanted());
+  });
   return {
     keeper,
     stop: async (addresses) => {

@@ -1,6 +1,6 @@
 /** Checks each ready copy once in every interval, and stores the problems. Runs on the leading node. */
-import { pause } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
+import { repeat } from '../../../base/repeat.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { perform } from '../../../kubernetes/client/writes.ts';
@@ -35,7 +35,8 @@ export async function runHistory(context: ControllerContext, options: HistoryOpt
     return checks.get(copy.name)?.check(copy) ?? [];
   };
   let stored: string | null = null;
-  for (let rounds = 0; !signal.aborted; rounds += 1) {
+  let rounds = 0;
+  await repeat({ clock, signal }, async () => {
     const began = clock.now();
     const found = await Promise.all(running.copies().map(check));
     const problems = [...new Set([...running.problems(), ...found.flat()])];
@@ -48,9 +49,9 @@ export async function runHistory(context: ControllerContext, options: HistoryOpt
           return null;
         },
       );
-    const interval = rounds < 2 ? 5_000 : settings().intervalSeconds * 1000;
-    await pause(clock, Math.max(1_000, began + interval - clock.now()), signal);
-  }
+    const interval = rounds++ < 2 ? 5_000 : settings().intervalSeconds * 1000;
+    return Math.max(1_000, began + interval - clock.now());
+  });
 }
 
 function openCheck(

@@ -1,6 +1,7 @@
 /** Follows claims from their admission to their volumes, with the binder and the addon's leader. */
 import t from 'tap';
 import { createLog } from '../../../base/logging/log.ts';
+import { repeat } from '../../../base/repeat.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { defaultStorageClass } from '../../../kubernetes/apiserver/admission/default-classes.ts';
@@ -13,7 +14,6 @@ import { localClass } from '../../../kubernetes/controllers/volumes/local-class.
 import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import { fitManifest } from '../../manifests/fit-manifest.ts';
 import { runVolumes } from '../leader/run-volumes.ts';
-import { repeatTask } from '../repeat-task.ts';
 import { gibibyte } from '../testing/samples.ts';
 import { ClassChooser } from './choose-classes.ts';
 import { problemsOf } from './start.ts';
@@ -58,7 +58,7 @@ const chooser = new ClassChooser(context, {
     isEnabled = true;
   },
 });
-void repeatTask(context, 1_000, () => chooser.round());
+void repeat({ ...context, everyMilliseconds: 1_000, failure: 'no class' }, () => chooser.round());
 runClaimBinding(context);
 runVolumes(context, {
   client,

@@ -4,6 +4,7 @@
  */
 import { askAgent } from '../../../admin/client.ts';
 import { type Problem, problemOf } from '../../../base/problems/problem.ts';
+import { repeat } from '../../../base/repeat.ts';
 import { awaitsClass, choiceAnnotation } from '../../../kubernetes/api/objects/class-marks.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
@@ -12,7 +13,6 @@ import type { ControllerContext } from '../../../kubernetes/client/controller-co
 import { keyOf, resources } from '../../../kubernetes/client/object-ref.ts';
 import type { ComponentContext, RunningComponent, Server } from '../../component.ts';
 import { componentClient } from '../../runner/rights.ts';
-import { repeatTask } from '../repeat-task.ts';
 import type { ClassChooser } from './choose-classes.ts';
 import { mayReplicate } from './may-replicate.ts';
 
@@ -45,11 +45,15 @@ function lead({ config, members }: ComponentContext, term: ControllerContext, cl
     });
   const claims = term.informers.of(resources.persistentVolumeClaims);
   let chooser: ClassChooser | null = null;
-  void repeatTask(term, roundMilliseconds, async () => {
-    if (!claims.lister.all().some(awaitsClass)) return;
-    chooser ??= await open();
-    await chooser.round();
-  });
+  void repeat(
+    { ...term, everyMilliseconds: 60_000, watches: [claims], failure: 'a PVC has no class yet' },
+    async () => {
+      if (!claims.lister.all().some(awaitsClass)) return undefined;
+      chooser ??= await open();
+      await chooser.round();
+      return roundMilliseconds;
+    },
+  );
 }
 
 export function problemsOf(claim: ApiObject): readonly Problem[] {

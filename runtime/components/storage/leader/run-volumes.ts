@@ -1,5 +1,6 @@
 /** Runs on one node: provisions and repairs volumes, judges their health, and moves their pods. */
 
+import { repeat } from '../../../base/repeat.ts';
 import { growsByItself } from '../../../kubernetes/api/objects/class-marks.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
@@ -19,7 +20,6 @@ import {
 } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import { grownSize, neededAnnotation } from '../growth.ts';
 import { ownClass } from '../own-class.ts';
-import { repeatTask } from '../repeat-task.ts';
 import { originOf, titleOf, withRecord } from '../volume-object.ts';
 import { healthOf } from './health.ts';
 import type { Machine } from './placement.ts';
@@ -45,7 +45,8 @@ const remindMilliseconds = 600_000;
 
 export function runVolumes(context: ControllerContext, options: VolumesOptions): void {
   const keeper = new VolumeKeeper(context, options);
-  void repeatTask(context, roundMilliseconds, () => keeper.round());
+  const failure = 'the replicated volumes wait for the next round';
+  void repeat({ ...context, everyMilliseconds: roundMilliseconds, failure }, () => keeper.round());
 }
 
 export class VolumeKeeper {

@@ -1,9 +1,9 @@
 /** Starts this node's work for replicated volumes. The devices keep running when it ends. */
 import path from 'node:path';
-import { pause } from '../../../base/clock.ts';
 import { mkdirSync } from '../../../base/host/files.ts';
 import { randomFraction } from '../../../base/host/random.ts';
 import { timeoutSignal } from '../../../base/host/time.ts';
+import { repeat, retry } from '../../../base/repeat.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { openInformers } from '../../../kubernetes/client/machinery/informers.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
@@ -15,7 +15,6 @@ import { directoryForNewVolumes } from '../../../kubernetes/node/volumes/volume-
 import type { ComponentContext } from '../../component.ts';
 import { storageCalls } from '../calls.ts';
 import { needsNewOffer, writeOffer } from '../offer.ts';
-import { repeatTask } from '../repeat-task.ts';
 import { Comparer } from './compare-copies.ts';
 import type { StorageNode } from './copy-actor.ts';
 import { roomIn } from './free-space.ts';
@@ -40,8 +39,8 @@ export async function runNode(
   const { config, members, clock, log, signal } = context;
   mkdirSync(runDirectory, { recursive: true });
   const network = await running.network;
-  while (whyKernelWaits() !== null && !signal.aborted) await pause(clock, lookMilliseconds, signal);
-  if (signal.aborted) return null;
+  if (!(await retry({ clock, signal, everyMilliseconds: lookMilliseconds }, () => !whyKernelWaits())))
+    return null;
   const { nodeName: name, ask } = network;
   const { clusterId } = context.credentials();
   const pods = path.join(config().dataDirectory, 'pods');
@@ -67,22 +66,25 @@ export async function runNode(
   const replicas = new Replicas(node, volumes, client);
   running.volumeDrivers.register(replicatedProvisioner, replicas);
   serveHandler(node, (minor) => replicas.withMinor(minor));
-  void repeatTask(context, lookMilliseconds, () => links.isReady || links.readKey());
-  void repeatTask(context, lookMilliseconds, () => {
+  const failure = 'a task for volumes has failed, and is repeated';
+  const looks = { clock, log, signal, everyMilliseconds: lookMilliseconds, failure };
+  const chores = { ...looks, everyMilliseconds: choreMilliseconds };
+  void repeat(looks, async () => void (links.isReady || (await links.readKey())));
+  void repeat(looks, () => {
     for (const replica of replicas.all()) replica.look();
   });
-  void repeatTask(context, lookMilliseconds, () =>
-    Promise.all(replicas.all().map((replica) => reportNeed(node, client, replica))),
-  );
-  void repeatTask(context, choreMilliseconds, () => replicas.tidy());
-  void repeatTask(context, choreMilliseconds, () => links.filter());
+  void repeat(looks, async () => {
+    await Promise.all(replicas.all().map((replica) => reportNeed(node, client, replica)));
+  });
+  void repeat(chores, () => replicas.tidy());
+  void repeat(chores, () => links.filter());
   const comparer = new Comparer(node, async (other, volume, first, count) => {
     const limit = AbortSignal.any([signal, timeoutSignal(checksumsMilliseconds)]);
     const params = { volume, first, count };
     return (await storageCalls.send(context, other, 'replicas.checksums', params, limit)).checksums;
   });
-  void repeatTask(context, choreMilliseconds, () => comparer.round(replicas.all()));
-  void repeatTask(context, choreMilliseconds, async () => {
+  void repeat(chores, () => comparer.round(replicas.all()));
+  void repeat(chores, async () => {
     await own.synced;
     const object = own.lister.byKey(name);
     const bytes = config().addons.storage?.enabled ? roomForCopies(pods) : null;

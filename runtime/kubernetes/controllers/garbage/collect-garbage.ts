@@ -77,9 +77,10 @@ export function runGarbageCollection(context: ControllerContext): void {
 }
 
 async function keepDiscovering({ clock, log, signal }: ControllerContext, monitors: Monitors): Promise<void> {
-  const everyMilliseconds = (isDone = false) => (isDone ? discoveryMilliseconds : 1000);
-  const failure = { log, message: 'could not read the resources of the API' };
-  await repeat({ clock, signal, everyMilliseconds, failure }, () => monitors.discover().then(() => true));
+  const failure = 'could not read the resources of the API';
+  await repeat({ clock, log, signal, everyMilliseconds: 1_000, failure }, () =>
+    monitors.discover().then(() => discoveryMilliseconds),
+  );
 }
 
 const nothing: Observed = { item: null, hasUnseenOwner: false };

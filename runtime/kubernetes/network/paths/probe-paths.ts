@@ -72,8 +72,8 @@ export function probePaths(options: PathOptions): { readonly problems: () => rea
       repair();
   };
   const pause = () => (failures === 0 ? everyMilliseconds : Math.min(failures, 5) * retryMilliseconds);
-  const failure = { log, message: 'the paths of pods cannot be probed' };
-  void repeat({ clock, signal, everyMilliseconds: pause, waitsFirst: true, failure }, runRound);
+  const failure = 'the paths of pods cannot be probed';
+  void repeat({ clock, log, signal, everyMilliseconds: pause, waitsFirst: true, failure }, runRound);
   return {
     problems: () => (block === null ? [] : [problemOf('PodNetworkBlocked', thisNode, explainBlock(block))]),
   };

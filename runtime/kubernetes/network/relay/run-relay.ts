@@ -72,10 +72,10 @@ export function runRelay(options: RelayOptions, onChange: () => void): Relay {
           `The relay does not reach ${silent.map(({ name }) => name).join(', ')}. Update these machines, and allow what "trivet firewall" lists.`,
       );
   };
-  const failure = { log, message: 'pods on other nodes see this node’s address instead of their clients’' };
+  const failure = 'pods on other nodes see this node’s address instead of their clients’';
   // A miss is checked at once, because connections to that node may be lost meanwhile.
   const pause = () => (reached.values().some(({ misses }) => misses > 0) ? 0 : everyMilliseconds);
-  void repeat({ clock, signal, everyMilliseconds: pause, failure }, round);
+  void repeat({ clock, log, signal, everyMilliseconds: pause, failure }, round);
   return { marks, probed: probed.promise };
 }
 

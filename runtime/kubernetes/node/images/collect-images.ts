@@ -37,8 +37,10 @@ export class ImageCollector {
   /** Resolves when the signal is aborted. */
   async run(): Promise<void> {
     const { clock, log, signal } = this.#options;
-    const failure = { log, message: 'unused images could not be removed' };
-    await repeat({ clock, signal, everyMilliseconds: intervalMilliseconds, failure }, () => this.collect());
+    const failure = 'unused images could not be removed';
+    await repeat({ clock, log, signal, everyMilliseconds: intervalMilliseconds, failure }, () =>
+      this.collect(),
+    );
   }
 
   /** @throws CriError */

@@ -56,9 +56,9 @@ export class MemoryCeilings {
   async run(onShort: () => void): Promise<void> {
     const { read, clock, log, signal } = this.#options;
     let last = { freeBytes: Number.POSITIVE_INFINITY, atMilliseconds: 0 };
-    const failure = { log, message: 'the memory of pods could not be limited' };
+    const failure = 'the memory of pods could not be limited';
     await repeat(
-      { clock, signal, everyMilliseconds: checkMilliseconds, waitsFirst: true, failure },
+      { clock, log, signal, everyMilliseconds: checkMilliseconds, waitsFirst: true, failure },
       async () => {
         const freeBytes = Math.min(readHeadroom(read), plentifulMemoryBytes);
         const isDue = clock.now() - last.atMilliseconds >= measureMilliseconds;

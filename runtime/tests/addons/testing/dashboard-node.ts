@@ -9,6 +9,7 @@ import { dispatch, localCall } from '../../../admin/server.ts';
 import { startWorker } from '../../../agent/core/start-worker.ts';
 import { realClock } from '../../../base/clock.ts';
 import { problemOf } from '../../../base/problems/problem.ts';
+import { Trigger } from '../../../base/repeat.ts';
 import type { ComponentContext } from '../../../components/component.ts';
 import { start } from '../../../components/dashboard/start.ts';
 import { teamOf } from '../../../config/team.ts';
@@ -30,6 +31,7 @@ export async function openDashboardNode(t: Test) {
     cluster: { name: 'kitchen' },
     localCopy: 'all',
   };
+  const configChanges = new Trigger();
   const services = {
     store,
     server: {
@@ -64,7 +66,10 @@ export async function openDashboardNode(t: Test) {
   };
   const run = () => {
     const ended = new AbortController();
-    return { ended, dashboard: start({ ...services, signal: ended.signal } as unknown as ComponentContext) };
+    return {
+      ended,
+      dashboard: start({ ...services, configChanges, signal: ended.signal } as unknown as ComponentContext),
+    };
   };
   let running = run();
   let port = 0;
@@ -107,6 +112,7 @@ export async function openDashboardNode(t: Test) {
     links,
     ask,
     dashboard: () => running.dashboard,
+    configChanges,
     signIn: async ({ tokens }: DashboardLinks): Promise<string> =>
       JSON.parse((await ask('POST /api/session', tokens[0])).text).session,
     restart: async () => {

@@ -119,17 +119,19 @@ export class NamedDevices {
       .all()
       .map(readDeviceObject)
       .flatMap(({ name, definition }) => (definition === null ? [] : [[name, definition] as const]));
-    const failure = { log, message: 'the devices of this machine cannot be offered to pods' };
+    const failure = 'the devices of this machine cannot be offered to pods';
     try {
       this.#scan(true);
     } catch (error) {
-      log.warn({ error: messageOf(error) }, failure.message);
+      log.warn({ error: messageOf(error) }, failure);
     }
     this.#scanning?.abort();
     if (this.#definitions.length === 0) return;
     this.#scanning = new AbortController();
     const signal = AbortSignal.any([this.#scanning.signal, this.#options.signal]);
-    void repeat({ clock, signal, everyMilliseconds, waitsFirst: true, failure }, () => this.#scan(false));
+    void repeat({ clock, log, signal, everyMilliseconds, waitsFirst: true, failure }, () =>
+      this.#scan(false),
+    );
   }
 
   /** A new device counts from its second scan on, because its driver creates the files one by one. */
