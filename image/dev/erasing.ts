@@ -1,4 +1,4 @@
-/** Keeps the operations that can destroy users' data in the files that docs/decisions/erasing.md lists. */
+/** Keeps the operations that can destroy users' data in the files that docs/decisions/storage.md lists. */
 import type { SourceFile } from './sources.ts';
 
 interface Rule {
@@ -86,7 +86,7 @@ export function checkErasing(sources: readonly Pick<SourceFile, 'path' | 'text'>
         )
         .map(
           ({ what }) =>
-            `${path} ${what}: read docs/decisions/erasing.md before you allow it in image/dev/erasing.ts`,
+            `${path} ${what}: read docs/decisions/storage.md before you allow it in image/dev/erasing.ts`,
         ),
     );
 }

@@ -1,5 +1,5 @@
 /**
- * The only code that erases volumes and further disks (docs/decisions/erasing.md). Each function needs a
+ * The only code that erases volumes and further disks (docs/decisions/storage.md). Each function needs a
  * decision, and reports it before it acts. `image/dev/erasing.ts` lists the files that may call them.
  */
 import { constants } from 'node:fs';

@@ -1,4 +1,4 @@
-/** The one release of Kubernetes that Trivet serves. (docs/decisions/kubernetes-releases.md) Pure. */
+/** The one release of Kubernetes that Trivet serves. (docs/decisions/kubernetes.md) Pure. */
 
 export const servedRelease = '1.36';
 

@@ -24,7 +24,7 @@ import { registriesSchema } from './registries-schema.ts';
 import { schedulerSchema } from './scheduler-schema.ts';
 import { updatesSchema } from './updates-schema.ts';
 
-/** A secret of this length cannot be guessed from recorded handshakes; see docs/decisions/enrolment.md. */
+/** A secret of this length cannot be guessed from recorded handshakes; see docs/decisions/identity.md. */
 export const secretMinimumLength = 16;
 
 /**

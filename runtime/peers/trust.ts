@@ -2,7 +2,7 @@
  * Authenticates members by their certificates. The cluster's own CA issues them, and each one names the
  * cluster and the node in a URI. TLS proves that the peer has the key; this file checks the certificate.
  * The validity periods of certificates are ignored, because a device without a clock must still reach its
- * peers (docs/decisions/enrolment.md).
+ * peers (docs/decisions/identity.md).
  */
 import { createHash, createPublicKey, type KeyObject, X509Certificate } from 'node:crypto';
 import type { NodeId } from '../raft/types.ts';

@@ -1,5 +1,5 @@
 /**
- * The annotation by which a pod asks its node to behave as Docker does (docs/decisions/compose.md). It has
+ * The annotation by which a pod asks its node to behave as Docker does (docs/decisions/releases.md). It has
  * what the fields of a pod cannot say. The builder writes it for the services of a Compose project.
  */
 import * as z from 'zod';

@@ -1,6 +1,6 @@
 /**
  * The labels and annotations by which `trivet stop`, `restart` and `run` reach the controllers and the nodes
- * (docs/decisions/compose.md). Pure.
+ * (docs/decisions/releases.md). Pure.
  */
 import type { Pod } from './schemas/generated/types/api-core-v1.ts';
 

@@ -1,6 +1,6 @@
 /**
  * Names that users write into objects for the network. Some annotations let a Service stand for a host, as
- * programs from outside of Kubernetes expect (docs/decisions/compose.md). The builder uses this file too.
+ * programs from outside of Kubernetes expect (docs/decisions/releases.md). The builder uses this file too.
  * Pure.
  */
 import type { Service } from '../api/schemas/generated/types/api-core-v1.ts';

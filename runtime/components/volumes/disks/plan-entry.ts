@@ -1,6 +1,6 @@
 /**
  * Decides what a node does with a volume that it has on a disk. No step erases anything
- * (docs/decisions/erasing.md). Pure.
+ * (docs/decisions/storage.md). Pure.
  */
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { isSet, stringAt } from '../../../kubernetes/api/objects/read-path.ts';

@@ -1,5 +1,5 @@
 /**
- * Tells the cluster's owners from the people who were given a limited role. docs/decisions/credentials.md has
+ * Tells the cluster's owners from the people who were given a limited role. docs/decisions/identity.md has
  * the reasons. Pure.
  */
 import type { UserInfo } from '../../api/user.ts';

@@ -1,7 +1,7 @@
 /**
  * Decides which VolumeAttachments to create and to delete, and what each Node lists as attached. All facts
  * but durations are in the API, so a new leader continues where the last one stopped.
- * docs/decisions/csi-control.md has the reasons. (pkg/controller/volume/attachdetach) Pure.
+ * docs/decisions/storage.md has the reasons. (pkg/controller/volume/attachdetach) Pure.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';

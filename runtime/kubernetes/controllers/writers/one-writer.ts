@@ -1,5 +1,5 @@
 /**
- * The rule of one writer (docs/decisions/one-writer.md): which pods must never write to a claim at the same
+ * The rule of one writer (docs/decisions/releases.md): which pods must never write to a claim at the same
  * time. A task is a Job or a Pod. All functions take manifests as well as stored objects. Pure.
  */
 import { listAt, objectAt, stringAt } from '../../api/objects/read-path.ts';

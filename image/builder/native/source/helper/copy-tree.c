@@ -1,5 +1,5 @@
 /*
- * Makes the tree of a new volume equal to that of another volume (docs/decisions/copies.md). A pod may change
+ * Makes the tree of a new volume equal to that of another one (docs/decisions/storage.md). A pod may change
  * the source meanwhile, so each entry is opened once, without following links. No pod may have the target.
  */
 #include <dirent.h>
