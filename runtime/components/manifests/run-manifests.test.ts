@@ -2,6 +2,7 @@ import t from 'tap';
 import { faultsOfClaims, joinManifests } from '../../cluster/backup/manifest.ts';
 import type { ResourceName } from '../../kubernetes/client/object-ref.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
+import { until } from '../../kubernetes/controllers/testing/virtual-time.ts';
 import { imageInventory } from './inventory.ts';
 import { inChart, jobOf, objectOf, workloadOf } from './testing/releases.ts';
 import { simulateSite } from './testing/simulated-site.ts';
@@ -290,4 +291,14 @@ t.test('a release with an earlier runOrigin repeats no Job or hook, and can be u
   await site.ask('rollback');
   await site.reaches(2, 'undone');
   t.strictSame(await jobs(), before);
+});
+
+t.test('the first release goes on as soon as its slow hook has ended', async (t) => {
+  const site = await simulateSite(t, [
+    inChart(db('db:1')),
+    inChart(jobOf('migrate', 'slow:280'), 'pre-install'),
+  ]);
+  await until('the hook has ended', () => site.pods.runs.length > 0, 400);
+  await site.wait(10);
+  t.equal(site.serving(), 'db:1');
 });

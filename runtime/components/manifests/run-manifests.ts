@@ -11,8 +11,10 @@ import { type Problem, problemOf } from '../../base/problems/problem.ts';
 import type { Input } from '../../base/repeat.ts';
 import { repeat, Trigger } from '../../base/repeat.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
+import { resources } from '../../kubernetes/client/object-ref.ts';
 import { labelDroppedClaims } from './claims/dropped-claims.ts';
 import { inventoryRef } from './inventory.ts';
+import { isFinished } from './job-runs.ts';
 import type { ManifestList } from './manifest-list.ts';
 import type { KeeperOptions } from './manifests-keeper.ts';
 import { reasonOf } from './object-applier.ts';
@@ -71,7 +73,7 @@ export async function runManifests(context: ControllerContext, options: Manifest
   const { signal, clock, log } = context;
   const follower = new ReleaseFollower(context, options);
   let failures = 0;
-  await repeat({ clock, signal, watches: [follower.podChanges, ...(options.watches ?? [])] }, async () => {
+  await repeat({ clock, signal, watches: [follower.changes, ...(options.watches ?? [])] }, async () => {
     let problems: readonly Problem[] = [];
     const wanted = await follower.step().catch((error: unknown) => {
       if (failures >= maxSilentFailures) problems = follower.explain(error);
@@ -94,8 +96,8 @@ class ReleaseFollower {
   readonly #options: ManifestsOptions;
   readonly #store: TrialStore;
   readonly #guard: DataGuard;
-  /** Fires when a pod may wait for the next step. */
-  readonly podChanges = new Trigger();
+  /** Fires when a pod may wait for the next step, or a Job has ended for which objects may wait. */
+  readonly changes = new Trigger();
   #offer: Offer | null = null;
   #applied: AppliedList | null = null;
   #preparation: Preparation | null = null;
@@ -112,7 +114,12 @@ class ReleaseFollower {
     this.#context = context;
     this.#options = options;
     this.#store = new TrialStore(options, context.log);
-    this.#guard = new DataGuard(context, options, this.podChanges.fire);
+    this.#guard = new DataGuard(context, options, this.changes.fire);
+    context.informers.of(resources.jobs).listen(({ old, next }) => {
+      if (context.signal.aborted || this.#applied === null || !isFinished(next) || isFinished(old)) return;
+      this.#applied.hasJobEnded = true;
+      this.changes.fire();
+    });
   }
 
   /** Returns the pause before the next step; null if there was nothing to work on. */

@@ -43,6 +43,8 @@ export class AppliedList {
   /** The sum of each pod's restarts, by its UID. */
   #restarts = new Map<string | undefined, number>();
   #stuckSince = new Map<string, number>();
+  /** Whether a Job has ended since the last round began. */
+  hasJobEnded = false;
   /** The time of the next round. */
   dueAt = 0;
 
@@ -100,7 +102,9 @@ export class AppliedList {
     const { trial } = state;
     const { clock } = this.#context;
     const mode = modeOf(state);
-    if (this.#last?.mode === mode && clock.now() < this.dueAt) return this.#last.round;
+    const isDue = clock.now() >= this.dueAt || (this.hasJobEnded && !this.#last?.round.isDone);
+    if (this.#last?.mode === mode && !isDue) return this.#last.round;
+    this.hasJobEnded = false;
     const round = await this.#keeper.keep(this.list, mode);
     const failures = round.isDone || round.hasAdvanced ? 0 : (this.#last?.failures ?? 0) + 1;
     // A Job waits for its earlier run to end.
