@@ -14,6 +14,7 @@ import {
   refuseIssues,
   refuseText,
   unknownFieldsIn,
+  valueAt,
 } from './yaml-faults.ts';
 
 export interface CheckedYaml<Value> {
@@ -103,9 +104,7 @@ function saysNothing(value: unknown): boolean {
 function withoutFields(root: unknown, paths: readonly FieldPath[]): unknown {
   const copy: unknown = structuredClone(root);
   for (const path of paths) {
-    let holder = copy;
-    for (const step of path.slice(0, -1))
-      holder = (holder as Record<PropertyKey, unknown> | undefined)?.[step];
+    const holder = valueAt(copy, path.slice(0, -1));
     if (typeof holder === 'object' && holder !== null) Reflect.deleteProperty(holder, path.at(-1)!);
   }
   return copy;
@@ -119,6 +118,6 @@ export function mergeOver(below: unknown, over: unknown): unknown {
   return Object.fromEntries(merged);
 }
 
-function isPlainMap(value: unknown): value is Readonly<Record<string, unknown>> {
+export function isPlainMap(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

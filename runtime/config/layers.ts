@@ -12,7 +12,7 @@ import { findConflicts } from './conflicts.ts';
 import { hasOnlyComments } from './read-yaml.ts';
 import { type Config, configSchema, memberClusterSchema } from './schema.ts';
 import { withdrawalMark } from './without-secrets.ts';
-import { type FieldPath, YamlFaultsError } from './yaml-faults.ts';
+import { type FieldPath, valueAt, YamlFaultsError } from './yaml-faults.ts';
 
 /** The `cluster` section is optional: a machine without it waits until another source names its cluster. */
 const openSchema = configSchema.partial({ cluster: true });
@@ -159,7 +159,7 @@ function decide(config: OpenConfig, layers: readonly Layer[]): StackedConfig {
 /** Reports each conflict at the source that sets the offending field. */
 function withConflicts(config: OpenConfig, layers: readonly Layer[]): readonly Layer[] {
   const conflicts = findConflicts(config).map(({ path, message }) => {
-    return { layer: layers.findLast(({ own }) => says(own, path)), path, message };
+    return { layer: layers.findLast(({ own }) => valueAt(own, path) !== undefined), path, message };
   });
   return layers.map((layer) => {
     const own = conflicts.filter((conflict) => conflict.layer === layer);
@@ -168,12 +168,6 @@ function withConflicts(config: OpenConfig, layers: readonly Layer[]): readonly L
     });
     return remarks.length === 0 ? layer : { ...layer, remarks: [...layer.remarks, ...remarks] };
   });
-}
-
-function says(root: unknown, path: FieldPath): boolean {
-  let value = root;
-  for (const step of path) value = (value as Record<PropertyKey, unknown> | null | undefined)?.[step];
-  return value !== undefined;
 }
 
 /**
@@ -230,9 +224,10 @@ export function withoutForeignSecret(stacked: StackedConfig): StackedConfig {
   const { base, layers } = stacked;
   const last = layers.findLast(
     (layer) =>
-      layer.isWithdrawn || ['name', 'secret', 'token'].some((field) => says(layer.own, ['cluster', field])),
+      layer.isWithdrawn ||
+      ['name', 'secret', 'token'].some((field) => valueAt(layer.own, ['cluster', field]) !== undefined),
   );
-  const hasOwn = ['secret', 'token'].some((field) => says(last?.own, ['cluster', field]));
+  const hasOwn = ['secret', 'token'].some((field) => valueAt(last?.own, ['cluster', field]) !== undefined);
   if (base.cluster === undefined || last === undefined || hasOwn) return stacked;
   const { secret: _secret, token: _token, ...cluster } = base.cluster;
   const config = { ...base, cluster };

@@ -3,8 +3,10 @@
  * their position, so that the file can be overwritten in place and nothing of the secret stays on the disk.
  * Pure.
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import { isMap, isScalar, type Pair, parseDocument, type YAMLMap } from 'yaml';
+import { isPlainMap } from './checked-yaml.ts';
 import { decodeText, type TextEncoding } from './decode-text.ts';
 
 export type Withdrawal =
@@ -72,7 +74,7 @@ function parse(text: string): { readonly root: YAMLMap | null; readonly value: V
   try {
     const document = parseDocument(text, { prettyErrors: false, logLevel: 'error' });
     const value: unknown = document.errors.length > 0 ? null : document.toJS();
-    return isRecord(value) ? { root: isMap(document.contents) ? document.contents : null, value } : null;
+    return isPlainMap(value) ? { root: isMap(document.contents) ? document.contents : null, value } : null;
   } catch {
     return null;
   }
@@ -80,7 +82,7 @@ function parse(text: string): { readonly root: YAMLMap | null; readonly value: V
 
 function secretsOf(value: Value): string[] {
   const cluster = value[section];
-  if (!isRecord(cluster)) return [];
+  if (!isPlainMap(cluster)) return [];
   return secretKeys.map((key) => String(cluster[key] ?? '')).filter((secret) => secret !== '');
 }
 
@@ -143,8 +145,4 @@ function blank(text: string, start: number, end: number, encoding: TextEncoding)
   const says = hasRoom && (at < lines.length - 1 || canEnd);
   const marked = says ? lines.with(at, withdrawalMark + line.slice(withdrawalMark.length)) : lines;
   return text.slice(0, start) + marked.join('\n') + text.slice(end);
-}
-
-function isRecord(value: unknown): value is Value {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

@@ -246,7 +246,7 @@ const typeNames: Readonly<Record<string, string>> = {
   object: 'a map of fields',
 };
 
-function valueAt(root: unknown, path: FieldPath): unknown {
+export function valueAt(root: unknown, path: FieldPath): unknown {
   let value = root;
   for (const step of path) value = (value as Record<PropertyKey, unknown> | null | undefined)?.[step];
   return value;

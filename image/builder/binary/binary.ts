@@ -3,7 +3,7 @@
  * addresses above Node's (see static/link.ts). Then Node, this program and the bundles are merged into one
  * static file. The results of compiling, linking and merging are cached by their inputs.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { chmod, copyFile, mkdir, readdir, readFile, rename, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { commitOf } from '../../../runtime/base/version.ts';
@@ -154,7 +154,7 @@ async function buildDynamic(options: BinaryOptions): Promise<string> {
     version: options.version,
     // The result also depends on the versions of pkg's own dependencies, which only a checkout has.
     packageLock: await readFile(path.join(checkout, 'package-lock.json')).then(sha256, () => null),
-    packager: sha256(await readFile(new URL('./package-executable.ts', import.meta.url))),
+    packager: hash('sha256', await readFile(new URL('./package-executable.ts', import.meta.url))),
   });
   const directory = await step(options, 'pkg', () =>
     cached(cache, 'dynamic-executable', key, async (output) => {
@@ -256,10 +256,8 @@ async function digestsOf(directory: string): Promise<readonly (readonly [string,
   const entries = await readdir(directory, { withFileTypes: true });
   const names = entries.filter((entry) => entry.isFile()).map((entry) => entry.name);
   return Promise.all(
-    names.sort().map(async (name) => [name, sha256(await readFile(path.join(directory, name)))] as const),
+    names
+      .sort()
+      .map(async (name) => [name, hash('sha256', await readFile(path.join(directory, name)))] as const),
   );
-}
-
-function sha256(content: Uint8Array): string {
-  return createHash('sha256').update(content).digest('hex');
 }

@@ -4,12 +4,19 @@
  * free clusters. The map also includes the start of empty partitions and the space after the last partition.
  * These places must be overwritten, because programs could misinterpret old data that is left there.
  */
+
 import { createHash } from 'node:crypto';
 import { open, stat } from 'node:fs/promises';
 import { bootSectorSize } from '../../../runtime/base/formats/fat/layout.ts';
-import { type ByteRange, readGeometry, usedRanges } from '../../../runtime/base/formats/fat/used.ts';
+import {
+  type ByteRange,
+  joinRanges,
+  readGeometry,
+  usedRanges,
+} from '../../../runtime/base/formats/fat/used.ts';
 import { decodeTable, primarySectors } from '../../../runtime/base/formats/gpt/gpt.ts';
 import { sectorSize } from '../../../runtime/base/formats/gpt/layout.ts';
+import { alignUp } from '../../../runtime/base/formats/struct.ts';
 import { type BlockMap, encodeBmap } from '../../base/formats/bmap/bmap.ts';
 import { blockSize } from '../../base/formats/bmap/layout.ts';
 import type { DiskLayout } from './partitions.ts';
@@ -72,15 +79,12 @@ function meaningful(layout: DiskLayout, used: ReadonlyMap<string, readonly ByteR
 
 /** Extends the ranges to whole blocks, sorts them, and joins adjacent ones. */
 function wholeBlocks(ranges: readonly ByteRange[]): ByteRange[] {
-  const joined: { from: number; to: number }[] = [];
-  for (const range of [...ranges].sort((a, b) => a.from - b.from)) {
-    const from = Math.floor(range.from / blockSize) * blockSize;
-    const to = Math.ceil(range.to / blockSize) * blockSize;
-    const last = joined.at(-1);
-    if (last !== undefined && from <= last.to) last.to = Math.max(last.to, to);
-    else if (from < to) joined.push({ from, to });
-  }
-  return joined;
+  return joinRanges(
+    ranges.map(({ from, to }) => ({
+      from: Math.floor(from / blockSize) * blockSize,
+      to: alignUp(to, blockSize),
+    })),
+  );
 }
 
 async function digestRanges(raw: string, ranges: readonly ByteRange[]): Promise<BlockMap> {

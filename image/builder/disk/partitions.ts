@@ -2,6 +2,7 @@
 
 import { backupSectors, type Partition } from '../../../runtime/base/formats/gpt/gpt.ts';
 import { sectorSize } from '../../../runtime/base/formats/gpt/layout.ts';
+import { alignUp } from '../../../runtime/base/formats/struct.ts';
 import type { Architecture } from '../../base/architecture.ts';
 import { BuildError } from '../../base/build-error.ts';
 import { derivedUuid, slotNames } from '../plan/plan.ts';
@@ -69,10 +70,10 @@ export function layOutDisk(options: DiskOptions): DiskLayout {
   let nextLba = alignmentSectors;
   const partitions = wanted.map(({ name, type, guid, sizeBytes }) => {
     const partition = { name, type, guid, firstLba: nextLba, sectors: sizeBytes / sectorSize };
-    nextLba = align(nextLba + partition.sectors);
+    nextLba = alignUp(nextLba + partition.sectors, alignmentSectors);
     return partition;
   });
-  return { partitions, diskSectors: align(nextLba + backupSectors) };
+  return { partitions, diskSectors: alignUp(nextLba + backupSectors, alignmentSectors) };
 }
 
 /**
@@ -112,8 +113,4 @@ function checkHashTree(verityBytes: number, hashBytes: number): void {
     'does-not-fit',
     `The root file system's hash tree has room for ${room} MiB, but ${needed} MiB are needed: increase sizes.slot in the recipe.`,
   );
-}
-
-function align(lba: number): number {
-  return Math.ceil(lba / alignmentSectors) * alignmentSectors;
 }

@@ -1,12 +1,12 @@
 /** Reads a recipe and the recipes that it extends. All faults of a recipe are reported together. */
 
 import path from 'node:path';
-import { parse } from 'yaml';
 import {
   type ReadDocument,
   readDocument,
 } from '../../../runtime/components/manifests/parse/read-document.ts';
 import { parseCheckedYaml } from '../../../runtime/config/checked-yaml.ts';
+import { readYaml } from '../../../runtime/config/read-yaml.ts';
 import { YamlFaultsError } from '../../../runtime/config/yaml-faults.ts';
 import { objectAt } from '../../../runtime/kubernetes/api/objects/read-path.ts';
 import { BuildError } from '../../base/build-error.ts';
@@ -50,12 +50,12 @@ async function readExtending(file: string, below: readonly string[]): Promise<Lo
   }
   const from = below.length === 0 ? '' : ` (${path.basename(below.at(-1)!)} extends it)`;
   const text = await readInput(file, { what: 'The recipe', code: 'recipe', from });
-  const other = extendedFile(text, file);
+  const own = peek(text);
+  const other = extendedFile(own.extends, file);
   if (other === null) return parseRecipe(text, file);
   const parent = await readExtending(other, [...below, absolute]);
   const { extends: _, ...written } = parent.written;
   const inherited = relocate(written, path.dirname(other), path.dirname(file));
-  const own = parse(text, { logLevel: 'error' }) as { node?: { witness?: unknown }; target?: unknown };
   if (own.node?.witness !== true || parent.recipe.node?.witness)
     return parseRecipe(text, file, inherited, parent);
   const witness = parseRecipe(text, file, inheritedByWitness(inherited, own.target), parent);
@@ -66,16 +66,16 @@ async function readExtending(file: string, below: readonly string[]): Promise<Lo
   );
 }
 
-/**
- * The path of the extended recipe. Faults in the text are ignored here, because `parseRecipe` reports them.
- */
-function extendedFile(text: string, file: string): string | null {
-  let name: unknown;
+/** Faults in the text are ignored here, because `parseRecipe` reports them. */
+function peek(text: string): { extends?: unknown; node?: { witness?: unknown }; target?: unknown } {
   try {
-    name = (parse(text, { logLevel: 'error' }) as { extends?: unknown } | null)?.extends;
+    return readYaml(text, '', { warn: () => {} }).value ?? {};
   } catch {
-    return null;
+    return {};
   }
+}
+
+function extendedFile(name: unknown, file: string): string | null {
   if (typeof name !== 'string' || name === '') return null;
   const other = path.resolve(path.dirname(file), name);
   return isReadable(other) ? other : (publishedRecipe(name) ?? other);

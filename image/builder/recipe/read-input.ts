@@ -3,7 +3,8 @@
  * is in UTF-8, or in the encoding that its byte order mark names.
  */
 
-import { open } from 'node:fs/promises';
+import { createReadStream } from 'node:fs';
+import { readBody } from '../../../runtime/base/http/read-body.ts';
 import { decodeText } from '../../../runtime/config/decode-text.ts';
 import { BuildError, type BuildErrorCode } from '../../base/build-error.ts';
 
@@ -17,13 +18,14 @@ export interface InputOptions {
 
 /** Longer files are refused. The limit leaves room for recipes that contain files in Base64. */
 const maxInputBytes = 64 * 2 ** 20;
-const pieceBytes = 2 ** 16;
 
 /** @throws BuildError that says why the file cannot be read, and in which line if possible. */
 export async function readInput(file: string, { what, code, from = '' }: InputOptions): Promise<string> {
-  const bytes = await readBounded(file).catch((cause: NodeJS.ErrnoException) => {
-    throw new BuildError(code, `${what} ${file} cannot be read: ${reasonOf(cause)}${from}`, { cause });
-  });
+  const bytes = await readBody(createReadStream(file), maxInputBytes).catch(
+    (cause: NodeJS.ErrnoException) => {
+      throw new BuildError(code, `${what} ${file} cannot be read: ${reasonOf(cause)}${from}`, { cause });
+    },
+  );
   if (bytes === null)
     throw new BuildError(
       code,
@@ -33,22 +35,6 @@ export async function readInput(file: string, { what, code, from = '' }: InputOp
   if (decoded.kind === 'undecodable')
     throw new BuildError(code, `${file}, line ${decoded.line}: ${decoded.problem}`);
   return decoded.text;
-}
-
-/**
- * Returns null if the file is longer than `maxInputBytes`. Counts the bytes while it reads, because a pipe
- * has no size.
- */
-async function readBounded(file: string): Promise<Buffer | null> {
-  await using handle = await open(file);
-  const pieces: Buffer[] = [];
-  for (let size = 0; size <= maxInputBytes;) {
-    const { bytesRead, buffer } = await handle.read(Buffer.alloc(pieceBytes), 0, pieceBytes, null);
-    if (bytesRead === 0) return Buffer.concat(pieces);
-    pieces.push(buffer.subarray(0, bytesRead));
-    size += bytesRead;
-  }
-  return null;
 }
 
 function reasonOf({ code, message }: NodeJS.ErrnoException): string {

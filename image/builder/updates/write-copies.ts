@@ -10,9 +10,8 @@ import {
   encodeCopies,
   type SignedCopy,
 } from '../../../runtime/machine/updates/copies/copy-format.ts';
-import { keyFingerprintOf } from '../../../runtime/machine/updates/encryption.ts';
-import { encodeHead, encodeManifest, type UpdatePart } from '../../../runtime/machine/updates/format.ts';
-import { type UpdateOptions, type UpdateSource, writeUpdate } from './write-update.ts';
+import type { UpdatePart } from '../../../runtime/machine/updates/format.ts';
+import { signedHead, type UpdateOptions, type UpdateSource, writeUpdate } from './write-update.ts';
 
 type CopyOptions = Pick<UpdateOptions, 'manifest' | 'sources' | 'sign' | 'updateKey'>;
 
@@ -31,16 +30,11 @@ export async function writeCopies(options: CopyOptions, output: string): Promise
   await writeFile(output, encodeCopies(copies));
 }
 
-async function signCopy({ manifest, sources, sign, updateKey }: CopyOptions): Promise<SignedCopy> {
+async function signCopy(options: CopyOptions): Promise<SignedCopy> {
+  const { sources, updateKey } = options;
   const parts: UpdatePart[] = [];
   for (const source of sources) parts.push(await describePart(source, updateKey));
-  const signed = encodeManifest({
-    format: 'trivet-update-1',
-    ...manifest,
-    ...(updateKey && { encryptedFor: keyFingerprintOf(updateKey) }),
-    parts,
-  });
-  const head = Buffer.concat([encodeHead(signed, await sign(signed)), signed]);
+  const head = await signedHead(options, parts);
   const whole = createHash('sha256').update(head);
   for (const { file } of sources)
     for await (const content of framesOf(file)) whole.update(copyFrame(content, updateKey));

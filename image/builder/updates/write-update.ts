@@ -56,22 +56,29 @@ export async function writeUpdate(options: UpdateOptions): Promise<void> {
     stored.push(file);
     parts.push(await describePart(source, file, frames));
   }
-  const manifest = encodeManifest({
-    format: 'trivet-update-1',
-    ...options.manifest,
-    ...(updateKey && { encryptedFor: keyFingerprintOf(updateKey) }),
-    parts,
-  });
-  const head = encodeHead(manifest, await options.sign(manifest));
+  const head = await signedHead(options, parts);
   // Write to another name first, so that an interrupted build leaves no file that looks finished.
   const unfinished = `${options.output}.${process.pid}`;
   {
     await using output = await open(unfinished, 'w');
     await output.writeFile(head);
-    await output.writeFile(manifest);
     for (const file of stored) await append(output, file);
   }
   await rename(unfinished, options.output);
+}
+
+/** Returns all bytes of an update file before its parts. */
+export async function signedHead(
+  { manifest, updateKey, sign }: Pick<UpdateOptions, 'manifest' | 'updateKey' | 'sign'>,
+  parts: UpdatePart[],
+): Promise<Buffer> {
+  const signed = encodeManifest({
+    format: 'trivet-update-1',
+    ...manifest,
+    ...(updateKey && { encryptedFor: keyFingerprintOf(updateKey) }),
+    parts,
+  });
+  return Buffer.concat([encodeHead(signed, await sign(signed)), signed]);
 }
 
 /** Returns the file with the stored frames, and their sizes. */

@@ -16,6 +16,7 @@
  *   unchanged: nothing refers to it, and flashing is not meant to erase a disk.
  */
 
+import { joinRanges } from '../../../runtime/base/formats/fat/used.ts';
 import { decodeTable, type PartitionTable, primarySectors } from '../../../runtime/base/formats/gpt/gpt.ts';
 import { header, sectorSize } from '../../../runtime/base/formats/gpt/layout.ts';
 import { decodeRecord } from '../../../runtime/base/formats/struct.ts';
@@ -59,14 +60,14 @@ export function imageRanges(imageBytes: number, map: BlockMap | null, extra: rea
     from: firstBlock * map.blockSize,
     to: Math.min((lastBlock + 1) * map.blockSize, imageBytes),
   }));
-  return join([...mapped, ...extra]);
+  return joinRanges([...mapped, ...extra]);
 }
 
 /** The ranges after the image to fill with zeros. */
 export function zeroRanges(imageBytes: number, diskBytes: number): Range[] {
   const head = { from: imageBytes, to: Math.min(imageBytes + headBytes, diskBytes) };
   const end = { from: Math.max(imageBytes, diskBytes - endBytes), to: diskBytes };
-  return join([head, end]);
+  return joinRanges([head, end]);
 }
 
 /** The parts of a piece that lie in the ranges. */
@@ -78,15 +79,4 @@ export function cut(ranges: readonly Range[], piece: Range): Range[] {
 
 export function sizeOf(ranges: readonly Range[]): number {
   return ranges.reduce((sum, { from, to }) => sum + to - from, 0);
-}
-
-/** Sorts the ranges, joins those that touch, and drops empty ones. */
-function join(ranges: readonly Range[]): Range[] {
-  const joined: { from: number; to: number }[] = [];
-  for (const { from, to } of [...ranges].sort((a, b) => a.from - b.from)) {
-    const last = joined.at(-1);
-    if (last !== undefined && from <= last.to) last.to = Math.max(last.to, to);
-    else if (from < to) joined.push({ from, to });
-  }
-  return joined;
 }

@@ -1,5 +1,5 @@
 /** Compares the image and the files beside it with SHA256SUMS, and checks the signature of SHA256SUMS. */
-import { access } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { parseSums, sumsName } from '../../builder/disk/sums.ts';
 import { sha256OfFile } from '../../builder/disk/write-disk.ts';
@@ -26,12 +26,12 @@ export async function checkDigests(image: BuiltFile): Promise<CheckResult> {
     const own = path.basename(image.file);
     if (!digests.has(own))
       return failed(name, `${sumsName} does not name ${own}`, 'keep the names that the build gave');
-    if (!(await isThere(image.file))) return failed(name, `there is no ${image.file}`, 'check its path');
+    if (!existsSync(image.file)) return failed(name, `there is no ${image.file}`, 'check its path');
     const here: string[] = [];
     const wrong: string[] = [];
     for (const [file, digest] of digests) {
       const absolute = path.join(image.directory, file);
-      if (!(await isThere(absolute))) continue;
+      if (!existsSync(absolute)) continue;
       here.push(file);
       if ((await sha256OfFile(absolute)) !== digest) wrong.push(file);
     }
@@ -77,11 +77,4 @@ export async function checkSumsSignature(image: BuiltFile, source: KeySource): P
       `do not use this image: somebody else signed ${sumsName}, or it was changed`,
     );
   });
-}
-
-function isThere(file: string): Promise<boolean> {
-  return access(file).then(
-    () => true,
-    () => false,
-  );
 }

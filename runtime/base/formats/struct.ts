@@ -75,3 +75,7 @@ export function decodeRecord<L extends Layout>(layout: L, bytes: Uint8Array, off
 function byteCount(field: Field): number {
   return Number(field.type.slice('bytes'.length));
 }
+
+export function alignUp(value: number, alignment: number): number {
+  return Math.ceil(value / alignment) * alignment;
+}

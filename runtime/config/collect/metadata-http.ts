@@ -2,10 +2,12 @@
  * Sends one request to a metadata server, with limits on size and time, without redirects or a proxy. The
  * caller must validate the answer.
  */
+
 import type { IncomingMessage } from 'node:http';
 import { httpRequest } from '../../base/host/http.ts';
 import { randomInt } from '../../base/host/random.ts';
 import { clearTimeout, setTimeout, timeoutSignal } from '../../base/host/time.ts';
+import { readBody } from '../../base/http/read-body.ts';
 import { MetadataError } from './metadata-error.ts';
 
 const requestMilliseconds = 5_000;
@@ -110,22 +112,10 @@ function exchange(
     sent.once('close', onClose);
     sent.once('response', (message) => {
       sent.off('close', onClose);
-      readBody(message).then((body) => resolve({ message, body }), reject);
+      readBody(message, answerLimitBytes).then((body) => resolve({ message, body }), reject);
     });
     // Some servers refuse a PUT without this header, even if it has no body.
     if (method !== 'GET') sent.setHeader('content-length', Buffer.byteLength(body));
     sent.end(body);
   });
-}
-
-async function readBody(message: IncomingMessage): Promise<Buffer | null> {
-  const pieces: Buffer[] = [];
-  let size = 0;
-  for await (const piece of message as AsyncIterable<Buffer>) {
-    size += piece.length;
-    // Leaving the loop closes the connection.
-    if (size > answerLimitBytes) return null;
-    pieces.push(piece);
-  }
-  return Buffer.concat(pieces);
 }

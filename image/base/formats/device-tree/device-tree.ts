@@ -1,4 +1,5 @@
 /** Reads and writes flattened device trees (Devicetree Specification 0.4, chapter 5). Pure. */
+import { alignUp } from '../../../../runtime/base/formats/struct.ts';
 
 /** The properties of each node, by the node's path. A node comes after its parent, and the root is `/`. */
 export type DeviceTree = ReadonlyMap<string, Properties>;
@@ -25,11 +26,11 @@ export function decodeDeviceTree(bytes: Buffer): DeviceTree {
     if (kind === token.beginNode) {
       names.push(textAt(at));
       tree.set(names.join('/') || '/', new Map());
-      at += aligned(textAt(at).length + 1);
+      at += alignUp(textAt(at).length + 1, 4);
     } else if (kind === token.property) {
       const value = bytes.subarray(at + 8, at + 8 + bytes.readUInt32BE(at));
       tree.get(names.join('/') || '/')?.set(textAt(strings + bytes.readUInt32BE(at + 4)), value);
-      at += 8 + aligned(value.length);
+      at += 8 + alignUp(value.length, 4);
     } else if (kind === token.endNode) names.pop();
     else if (kind !== token.nop) throw new RangeError(`the device tree has the unknown token ${kind}`);
   }
@@ -72,9 +73,5 @@ function cells(...values: readonly number[]): Buffer {
 }
 
 function padded(bytes: Buffer): Buffer {
-  return Buffer.concat([bytes], aligned(bytes.length));
-}
-
-function aligned(length: number): number {
-  return Math.ceil(length / 4) * 4;
+  return Buffer.concat([bytes], alignUp(bytes.length, 4));
 }

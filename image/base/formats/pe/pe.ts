@@ -2,7 +2,7 @@
  * Reads the sections of a PE executable, and adds new sections. A unified kernel image is systemd's stub with
  * added sections.
  */
-import { decodeRecord, encodeRecord, type Field } from '../../../../runtime/base/formats/struct.ts';
+import { alignUp, decodeRecord, encodeRecord, type Field } from '../../../../runtime/base/formats/struct.ts';
 import * as layout from './layout.ts';
 
 export interface NewSection {
@@ -63,7 +63,7 @@ export function addSections(executable: Uint8Array, added: readonly NewSection[]
   put(
     headers.optionalAt,
     fields.sizeOfImage,
-    align(last.virtualAddress + last.virtualSize, optional.sectionAlignment),
+    alignUp(last.virtualAddress + last.virtualSize, optional.sectionAlignment),
   );
   const addedData = placed.reduce((sum, section) => sum + section.rawSize, 0);
   put(headers.optionalAt, fields.sizeOfInitializedData, optional.sizeOfInitializedData + addedData);
@@ -82,10 +82,10 @@ function placeSections(
   return added.map(({ name, data }) => {
     const section = {
       name,
-      virtualAddress: align(address, alignments.sectionAlignment),
+      virtualAddress: alignUp(address, alignments.sectionAlignment),
       virtualSize: data.length,
-      rawOffset: align(offset, alignments.fileAlignment),
-      rawSize: align(data.length, alignments.fileAlignment),
+      rawOffset: alignUp(offset, alignments.fileAlignment),
+      rawSize: alignUp(data.length, alignments.fileAlignment),
     };
     address = section.virtualAddress + section.virtualSize;
     offset = section.rawOffset + section.rawSize;
@@ -121,8 +121,4 @@ function readHeaders(executable: Uint8Array): Headers {
     return { name, virtualAddress, virtualSize, rawOffset, rawSize };
   });
   return { sectionCountAt: peOffset, optionalAt, sectionsAt, sections };
-}
-
-function align(value: number, alignment: number): number {
-  return Math.ceil(value / alignment) * alignment;
 }

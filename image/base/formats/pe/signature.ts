@@ -3,7 +3,7 @@
  * Signature Format"). The signature covers everything but the checksum, the entry that points to the
  * signature, and the signature itself.
  */
-import { decodeRecord, encodeRecord } from '../../../../runtime/base/formats/struct.ts';
+import { alignUp, decodeRecord, encodeRecord } from '../../../../runtime/base/formats/struct.ts';
 import * as layout from './layout.ts';
 import { readSections } from './pe.ts';
 
@@ -24,7 +24,7 @@ export function signedPieces(executable: Uint8Array): readonly Uint8Array[] {
     unsigned.subarray(0, checksumAt),
     unsigned.subarray(checksumAt + 4, tableAt),
     unsigned.subarray(tableAt + 8),
-    new Uint8Array(align(unsigned.length) - unsigned.length),
+    new Uint8Array(alignUp(unsigned.length, alignment) - unsigned.length),
   ];
 }
 
@@ -46,8 +46,8 @@ function checkGaps(executable: Uint8Array): void {
 /** Returns the executable with this signature (PKCS#7, DER). An existing signature is replaced. */
 export function attachSignature(executable: Uint8Array, signature: Uint8Array): Uint8Array {
   const { unsigned } = splitSignature(executable);
-  const at = align(unsigned.length);
-  const size = align(layout.certificateHeaderSize + signature.length);
+  const at = alignUp(unsigned.length, alignment);
+  const size = alignUp(layout.certificateHeaderSize + signature.length, alignment);
   const output = new Uint8Array(at + size);
   output.set(unsigned);
   const header = encodeRecord(layout.certificateHeader, layout.certificateHeaderSize, {
@@ -102,8 +102,4 @@ function putTable(executable: Uint8Array, at: number, size: number): void {
 
 function optionalHeaderOffset(executable: Uint8Array): number {
   return decodeRecord(layout.peOffsetField, executable).peOffset + layout.coffHeaderSize;
-}
-
-function align(value: number): number {
-  return Math.ceil(value / alignment) * alignment;
 }

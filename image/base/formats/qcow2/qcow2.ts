@@ -4,7 +4,7 @@
  * `encodeTables` compute what to write where, and the caller writes it.
  */
 import type { ZlibOptions } from 'node:zlib';
-import { encodeRecord } from '../../../../runtime/base/formats/struct.ts';
+import { alignUp, encodeRecord } from '../../../../runtime/base/formats/struct.ts';
 import * as layout from './layout.ts';
 
 /** Where one of the guest's clusters is stored in the file. */
@@ -48,7 +48,12 @@ export function placeCluster(
   sizeBytes: number,
   isCompressed: boolean,
 ): Cluster {
-  return { index, sizeBytes, isCompressed, offset: isCompressed ? freeByte : alignUp(freeByte) };
+  return {
+    index,
+    sizeBytes,
+    isCompressed,
+    offset: isCompressed ? freeByte : alignUp(freeByte, layout.clusterSize),
+  };
 }
 
 /**
@@ -57,7 +62,10 @@ export function placeCluster(
  */
 export function encodeTables(virtualSize: number, clusters: readonly Cluster[]): Chunk[] {
   const last = clusters.at(-1);
-  const l2Start = alignUp(last ? last.offset + last.sizeBytes : firstFreeByte(virtualSize));
+  const l2Start = alignUp(
+    last ? last.offset + last.sizeBytes : firstFreeByte(virtualSize),
+    layout.clusterSize,
+  );
   const l2 = encodeL2(clusters, l2Start);
   const refcountStart = l2Start + l2.tables.length * layout.clusterSize;
   const { tableClusters: refcountTableClusters, blocks } = refcountRoom(refcountStart / layout.clusterSize);
@@ -102,10 +110,6 @@ function l1Entries(virtualSize: number): number {
 
 function tableClusters(entries: number): number {
   return Math.max(1, Math.ceil(entries / layout.entriesPerTable));
-}
-
-function alignUp(offset: number): number {
-  return Math.ceil(offset / layout.clusterSize) * layout.clusterSize;
 }
 
 interface L2 {

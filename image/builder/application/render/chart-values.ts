@@ -9,6 +9,7 @@ import {
   readDocument,
 } from '../../../../runtime/components/manifests/parse/read-document.ts';
 import { splitDocuments } from '../../../../runtime/components/manifests/parse/split-documents.ts';
+import { isPlainMap } from '../../../../runtime/config/checked-yaml.ts';
 import { YamlFaultsError } from '../../../../runtime/config/yaml-faults.ts';
 import { BuildError } from '../../../base/build-error.ts';
 import type { RecipeChart } from '../../recipe/charts-schema.ts';
@@ -31,7 +32,7 @@ export async function readValues(
   { asHelm, defaults }: { readonly asHelm: () => ReadDocument; readonly defaults: string },
   { directory, warn }: ApplicationContext,
 ): Promise<readonly Values[]> {
-  if (isMap(values)) {
+  if (isPlainMap(values)) {
     const { value, warnings } = interpretValues(values, asHelm(), parseDefaults(defaults, '1.1'));
     for (const warning of warnings) warn(warning);
     return [{ text: formatForHelm(value), value, placeOf: () => 'values' }];
@@ -46,7 +47,7 @@ export async function readValues(
     try {
       for (const document of splitDocuments(text)) {
         const { value, lineOf } = readDocument(document, { name, isRendered: true, warn });
-        if (!isMap(value ?? {}))
+        if (!isPlainMap(value ?? {}))
           throw new BuildError('recipe', `${name} must be a map of values, such as "replicas: 2".`);
         all.push({ text: document.text, value, placeOf: (field) => `${name}, line ${lineOf(field)}` });
       }
@@ -98,7 +99,7 @@ function parseDefaults(text: string, version: '1.1' | '1.2'): unknown {
 }
 
 function unknownFields(given: unknown, known: unknown): readonly Field[] {
-  if (!isMap(given) || !isMap(known)) return [];
+  if (!isPlainMap(given) || !isPlainMap(known)) return [];
   return Object.keys(given).flatMap((key) => {
     if (!Object.hasOwn(known, key)) return [[key]];
     // An empty map, such as `labels: {}`, takes any keys.
@@ -106,8 +107,4 @@ function unknownFields(given: unknown, known: unknown): readonly Field[] {
       ? []
       : unknownFields(given[key], known[key]).map((rest) => [key, ...rest]);
   });
-}
-
-function isMap(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

@@ -3,7 +3,9 @@
  * decimal, but Helm reads YAML 1.1. A password or variable must keep the first meaning. So Helm's meaning
  * counts only where the chart expects a switch or a number. Pure.
  */
+
 import type { ReadDocument } from '../../../../runtime/components/manifests/parse/read-document.ts';
+import { valueAt } from '../../../../runtime/config/yaml-faults.ts';
 import { type Difference, differences } from '../differences.ts';
 
 /**
@@ -47,8 +49,4 @@ function explain({ first, second }: Difference, followsHelm: boolean): string {
     ? `is read as ${ofHelm}, as in a values file`
     : `is read as ${ofRecipe}, but a values file would give ${ofHelm}`;
   return `${meaning}: write ${isSwitch ? second : 'plain digits or 0o for octal'}, or put text in quotes.`;
-}
-
-function valueAt(root: unknown, path: readonly string[]): unknown {
-  return path.reduce((value, key) => Reflect.get(Object(value), key), root);
 }

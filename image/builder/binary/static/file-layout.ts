@@ -1,6 +1,3 @@
-/**
- * Places the parts of a program in its file, one after another, each at an offset that the kernel can map.
- */
 import type { Segment } from '../../../base/formats/elf/file.ts';
 
 export class FileLayout {
@@ -42,8 +39,4 @@ export class FileLayout {
     for (const { offset, content } of this.#pieces) bytes.set(content, offset);
     return bytes;
   }
-}
-
-export function alignUp(value: number, alignment: number): number {
-  return Math.ceil(value / alignment) * alignment;
 }

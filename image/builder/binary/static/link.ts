@@ -4,7 +4,7 @@
  * It is a complete static program whose main function starts Node. merge.ts then joins both programs into one
  * file.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { copyFile, mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { Architecture } from '../../../base/architecture.ts';
@@ -51,7 +51,7 @@ export async function linkBesideNode(options: LinkOptions): Promise<LinkedPart> 
     glue,
     glueFlags,
     toolchain: toolchain.identity,
-    generated: Object.entries(generated).map(([name, text]) => [name, digest(text)]),
+    generated: Object.entries(generated).map(([name, text]) => [name, hash('sha256', text)]),
     // The name of a cached directory is a hash of its inputs.
     sqlite: path.basename(options.sqliteObjects),
   });
@@ -125,8 +125,4 @@ async function readGlue(): Promise<readonly (readonly [string, string])[]> {
 
 function objectName(source: string): string {
   return source.replace(/\.[cS]$/, '.o');
-}
-
-function digest(text: string): string {
-  return createHash('sha256').update(text).digest('hex');
 }

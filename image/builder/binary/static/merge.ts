@@ -3,6 +3,7 @@
  * C++ libraries and the startup code), and the application blob. The functions work on bytes in memory. Only
  * the kernel loads the result; no dynamic loader is needed.
  */
+import { alignUp } from '../../../../runtime/base/formats/struct.ts';
 import type { Architecture } from '../../../base/architecture.ts';
 import {
   contentOf,
@@ -16,7 +17,7 @@ import {
 import * as layout from '../../../base/formats/elf/layout.ts';
 import { encodeNote } from '../../../base/formats/elf/notes.ts';
 import { rewriteHeaders } from '../../../base/formats/elf/write.ts';
-import { alignUp, FileLayout } from './file-layout.ts';
+import { FileLayout } from './file-layout.ts';
 import type { NodeFacts } from './node-facts.ts';
 import { refuseParts } from './refuse-parts.ts';
 import { placeThreadLocal } from './thread-local.ts';

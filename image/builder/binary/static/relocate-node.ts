@@ -2,11 +2,11 @@
  * Gives Node's position-independent program a fixed address. Pointers into Node itself are written into the
  * file, so their pages stay shared, and cost nothing at the start.
  */
+import { alignUp } from '../../../../runtime/base/formats/struct.ts';
 import type { Architecture } from '../../../base/architecture.ts';
 import { type DynamicTable, dynamicSymbols, readRelocations } from '../../../base/formats/elf/dynamic.ts';
 import { type ElfFile, fileOffsetOf, type Segment } from '../../../base/formats/elf/file.ts';
 import type { ElfSymbol } from '../../../base/formats/elf/symbols.ts';
-import { alignUp } from './file-layout.ts';
 
 /** The address at which Node begins. */
 export const nodeAddress = 0x400000;

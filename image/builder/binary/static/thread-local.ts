@@ -2,10 +2,10 @@
  * Places Node's thread-local block beside the blocks of the libraries. Each thread has all blocks in one
  * piece of memory, and code expects its own block at a fixed distance from the thread pointer.
  */
+import { alignUp } from '../../../../runtime/base/formats/struct.ts';
 import type { Architecture } from '../../../base/architecture.ts';
 import { contentOf, type ElfFile, type Segment, segmentsOf } from '../../../base/formats/elf/file.ts';
 import { findSymbols } from '../../../base/formats/elf/symbols.ts';
-import { alignUp } from './file-layout.ts';
 import { threadBlockBytes, threadBlockSymbol } from './generate.ts';
 import type { NodeFacts } from './node-facts.ts';
 import { refuseParts } from './refuse-parts.ts';

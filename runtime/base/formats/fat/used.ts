@@ -57,3 +57,14 @@ export function usedRanges(geometry: FatGeometry, table: Uint8Array): ByteRange[
   }
   return ranges;
 }
+
+/** Sorts the ranges, joins those that touch, and drops empty ones. */
+export function joinRanges(ranges: readonly ByteRange[]): ByteRange[] {
+  const joined: { from: number; to: number }[] = [];
+  for (const { from, to } of [...ranges].sort((a, b) => a.from - b.from)) {
+    const last = joined.at(-1);
+    if (last !== undefined && from <= last.to) last.to = Math.max(last.to, to);
+    else if (from < to) joined.push({ from, to });
+  }
+  return joined;
+}

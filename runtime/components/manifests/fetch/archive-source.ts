@@ -1,5 +1,5 @@
 /** Fetches an archive. It is unpacked only after its hash or its signature was checked. */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { requireText } from '../../../config/read-yaml.ts';
 import type { Server } from '../../downloads/client.ts';
 import { showUrl } from '../../downloads/download-error.ts';
@@ -18,7 +18,7 @@ export async function fetchArchive(address: string, request: FetchRequest): Prom
   const server = { url: new URL(address), credentials: request.credentials };
   if (sha256 === undefined) return await fetchSigned(server, request);
   const bytes = await downloadFile(server, server.url);
-  if (hashOf(bytes) !== sha256)
+  if (hash('sha256', bytes) !== sha256)
     throw new SourceError(
       `${showUrl(server.url)} does not have the configured SHA-256: upload the right file, or correct "sha256".`,
     );
@@ -31,13 +31,13 @@ async function fetchSigned(server: Server, request: FetchRequest): Promise<Sourc
   const signatureUrl = new URL(server.url);
   signatureUrl.pathname += '.sig';
   const signature = await downloadFile(server, signatureUrl);
-  const signatureHash = hashOf(signature);
+  const signatureHash = hash('sha256', signature);
   if (hasList && before?.signed?.signatureHash === signatureHash) return null;
   const data = await downloadFile(server, server.url);
   const title = showUrl(server.url);
   requireSignature({ title, data, signature: signature.toString(), namespace }, source.signers ?? []);
   const files = unpackArchive(data, source.folder ?? '');
-  const [sha256, serial] = [hashOf(data), serialIn(files)];
+  const [sha256, serial] = [hash('sha256', data), serialIn(files)];
   if (before?.signed && before.sha256 !== sha256 && serial <= before.signed.serial)
     throw new SourceError(
       `${title} has the serial ${serial}, but the cluster has accepted an archive with the serial ${before.signed.serial}: upload the newest archive, or sign one with a higher serial.`,
@@ -58,8 +58,4 @@ function serialIn(files: readonly SourceFile[]): number {
   throw new SourceError(
     'A signed archive needs the file "serial" in the source’s folder, with a number that grows with each archive: write it with "date +%s > serial", or correct "folder".',
   );
-}
-
-function hashOf(bytes: Buffer): string {
-  return createHash('sha256').update(bytes).digest('hex');
 }
