@@ -153,7 +153,10 @@ async function buildDynamic(options: BinaryOptions): Promise<string> {
     architecture: architecture.name,
     version: options.version,
     // The result also depends on the versions of pkg's own dependencies, which only a checkout has.
-    packageLock: await readFile(path.join(checkout, 'package-lock.json')).then(sha256, () => null),
+    packageLock: await readFile(path.join(checkout, 'package-lock.json')).then(
+      (content) => hash('sha256', content),
+      () => null,
+    ),
     packager: hash('sha256', await readFile(new URL('./package-executable.ts', import.meta.url))),
   });
   const directory = await step(options, 'pkg', () =>
