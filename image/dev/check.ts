@@ -16,6 +16,7 @@ import { checkImports } from './imports.ts';
 import { checkLinksOf, readPages } from './links.ts';
 import { checkOldVersions } from './old-versions.ts';
 import { checkPauses } from './pauses.ts';
+import { checkProductLines } from './product-lines.ts';
 import { readSources } from './sources.ts';
 import { checkTables } from './tables.ts';
 import { checkTerminalOutput } from './terminal-output.ts';
@@ -52,6 +53,7 @@ const gates: readonly Gate[] = [
     name: 'released versions are named in two places',
     run: () => checkOldVersions(readTrackedTexts(), version).join('\n'),
   },
+  { name: 'the numbers of product lines', run: () => checkProductLines(checkout) },
   { name: 'comments', run: () => checkComments(readSources(checkout)).join('\n') },
   { name: 'links in Markdown files', run: () => checkLinksOf(checkout).join('\n') },
   { name: 'tables in Markdown files', run: () => checkTables(readPages(checkout)).join('\n') },

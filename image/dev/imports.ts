@@ -74,7 +74,7 @@ function validateImport(file: string, target: string): string | null {
   return `${file} imports ${target}: ${to.folder} is not a lower layer than ${from.folder}`;
 }
 
-function layerOf(file: string): { readonly folder: string; readonly row: number } | null {
+export function layerOf(file: string): { readonly folder: string; readonly row: number } | null {
   for (const [row, folders] of layers.entries()) {
     const folder = folders.find((name) => file === name || file.startsWith(`${name}/`));
     if (folder !== undefined) return { folder, row };

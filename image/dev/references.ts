@@ -1,7 +1,7 @@
 /**
  * Writes the pages of `docs/` that list all fields of recipes and of a machine's configuration. The tables
  * come from the descriptions in the schemas. Editors show the same descriptions. Also writes the list of
- * locked npm packages, and the lists of stored records.
+ * locked npm packages, the lists of stored records, and the numbers of product lines.
  *
  *   node image/dev/references.ts
  */
@@ -17,6 +17,8 @@ import { recipeFields } from '../builder/recipe/schema.ts';
 import { formatLockedPackages } from './locked-packages.ts';
 import { formatPortTable } from './port-table.ts';
 import { withProblemCodes } from './problem-codes.ts';
+import { formatProductLines, linesFile } from './product-lines.ts';
+import { readSources } from './sources.ts';
 import { findRecords, formatRecordsPage, formatSchemas, schemasFile } from './stored-records.ts';
 import { formatTable } from './tables.ts';
 
@@ -79,6 +81,7 @@ ${generated}
 
 ${formatSections({ ...fields, ...shared }, ['name', 'architecture', 'target'])}`;
   },
+  [linesFile]: () => formatProductLines(readSources(checkout)),
   'docs/stored-data.md': () => formatRecordsPage(records),
   [schemasFile]: () => formatSchemas(records),
   'docs/troubleshooting.md': () =>
