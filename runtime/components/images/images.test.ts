@@ -61,11 +61,12 @@ t.test('publish records an image only when a second machine has it', async (t) =
   const attempt = (force = false) => publish(a, { name: 'x.test/one:1', digest, force }, signal);
   b.state.freeBytes = 1e9;
   await t.rejects(attempt(), { code: 'oneCopy', message: /b: .*lacks 501 MB/ });
-  Object.assign(b.state, { freeBytes: 9e9, is: 'offline' });
+  b.state.freeBytes = 9e9;
+  b.node.isOnline = false;
   await t.rejects(attempt(), { message: /b is offline/ });
   t.same(await a.catalog.readLoaded(), []);
   await t.resolves(attempt(true));
-  b.state.is = 'online';
+  b.node.isOnline = true;
   await attempt();
   t.ok(b.blobs.has(layer));
 });

@@ -34,7 +34,7 @@ function untilType(client: ApiClient, type: string) {
 }
 
 t.test('the addon serves an Ingress, and reports its address and its problems', async (t) => {
-  const { create, client, addon, addons, configChanges, get, untilStatus } = await openAddon(t);
+  const { create, client, addon, node, get, untilStatus } = await openAddon(t);
   const shop = ingressOf('shop', {
     nginx: { 'server-snippet': 'gzip on;' },
     spec: { ingressClassName: undefined },
@@ -51,8 +51,7 @@ t.test('the addon serves an Ingress, and reports its address and its problems', 
   );
   t.has(event, { type: 'Warning', involvedObject: { kind: 'Ingress', name: 'shop' } });
 
-  Object.assign(addons, { 'load-balancer': { enabled: true }, ingress: { address: '192.0.2.200' } });
-  configChanges.fire();
+  node.configure({ addons: { 'load-balancer': { enabled: true }, ingress: { address: '192.0.2.200' } } });
   const service = await untilType(client, 'LoadBalancer');
   t.equal(service.spec?.loadBalancerIP, '192.0.2.200');
   await client.update(
@@ -101,6 +100,7 @@ t.test('a new cluster refuses a protection that it cannot apply', async (t) => {
   const { get, untilStatus, addon } = await openAddon(t, [serviceOf('a'), withMiddleware('shop')]);
   await untilStatus(ingressOf('shop'), /ip/);
   t.has(await get('shop.test/'), { status: 503 });
+  await until('the addon has seen HAProxy start', () => addon.waitsFor() === null);
   t.match(addon.problems(), [{ code: 'RouteBroken', advice: /ignore-protections/ }]);
 });
 
@@ -144,13 +144,11 @@ t.test('protections stay in force, also without a quorum', async (t) => {
 });
 
 t.test('the addon keeps its Services, and reports a policy for another controller', async (t) => {
-  const { create, client, addon, addons, configChanges, get, defineGatewayApi, untilStatus } =
-    await openAddon(t);
+  const { create, client, addon, node, get, defineGatewayApi, untilStatus } = await openAddon(t);
   const patch = (ref: typeof serviceRef | ReturnType<typeof refOf>, spec: object) =>
     client.patch(ref, { kind: 'merge', body: { spec } });
   const balance = (enabled: boolean): void => {
-    addons['load-balancer'] = { enabled };
-    configChanges.fire();
+    node.configure({ addons: { 'load-balancer': { enabled } } });
   };
   await defineGatewayApi();
   await create(serviceOf('a'), ingressOf('shop'), gatewayOf());
@@ -198,10 +196,9 @@ t.test('the addon keeps its Services, and reports a policy for another controlle
 
 t.test('disabling keeps the objects that restrict access', async (t) => {
   const opened = await openAddon(t);
-  const { client, addons } = opened;
+  const { client, node } = opened;
   await opened.defineGatewayApi();
-  addons['load-balancer'] = { enabled: true };
-  opened.configChanges.fire();
+  node.configure({ addons: { 'load-balancer': { enabled: true } } });
   await untilType(client, 'LoadBalancer');
   await opened.untilStatus(gatewayClass, /True/);
   await opened.stop();

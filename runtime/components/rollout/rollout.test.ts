@@ -17,7 +17,7 @@ t.test(
     source.publish('1', '2');
     const first = lead();
     await until('the first machine has started the new version', () => started.length === 1);
-    first.abort();
+    first.end();
     lead();
     await until('all machines run the new version', () =>
       machines.every(({ system }) => system.version === '2'),

@@ -14,8 +14,7 @@ import { masterUser } from '../../kubernetes/client/open-context.ts';
 import { until } from '../../testing/until.ts';
 import { openDashboardNode } from './testing/dashboard-node.ts';
 
-const { client, settings, state, links, ask, signIn, dashboard, configChanges, restart } =
-  await openDashboardNode(t);
+const { client, settings, state, links, ask, signIn, dashboard, node, restart } = await openDashboardNode(t);
 const codeOf = async (...words: Parameters<typeof ask>) => (await ask(...words)).code;
 const reader = { namespace: 'shop', name: 'reader' };
 
@@ -138,7 +137,7 @@ t.test('an operator sees problems, events and volumes, but no environment', asyn
 
 t.test('a user sees only what RBAC allows, also after a restart without a quorum', async (t) => {
   const { fingerprint } = await links();
-  state.obstacle = 'no leader';
+  node.obstacle = 'no leader';
   await restart();
   const issued = await links({ user: 'alice' });
   t.equal(issued.fingerprint, fingerprint);
@@ -153,7 +152,7 @@ t.test('a user sees only what RBAC allows, also after a restart without a quorum
   for (const path of ['system', 'graphs?hours=1', `graphs?hours=1&${own}`, 'logs?namespace=shop&pod=till'])
     t.equal(await codeOf(`GET /api/${path}`, session), 403, path);
 
-  state.obstacle = null;
+  node.obstacle = null;
   await client.remove(refIn(resources.roleBindings, reader));
   state.passed += 1000;
   t.notMatch((await ask('GET /api/site', session)).text, 'till');
@@ -161,7 +160,7 @@ t.test('a user sees only what RBAC allows, also after a restart without a quorum
 
 t.test('a missing Secret is reported, and is used when it exists', async (t) => {
   settings.tlsSecret = 'own';
-  configChanges.fire();
+  node.configure({});
   t.match(
     await until('a warning', () => dashboard().problems?.().map(sentencesOf)[0]),
     /own does not exist.*create secret tls own/,
@@ -173,7 +172,7 @@ t.test('a missing Secret is reported, and is used when it exists', async (t) => 
     resources.secrets,
     filledSecret({ metadata: { namespace: 'kube-system', name: 'own' } }, pair, ''),
   );
-  configChanges.fire();
+  node.configure({});
   state.ca = authority.chain;
   t.equal(await until('the certificate is used', () => codeOf('GET /')), 200);
   t.same(dashboard().problems?.(), []);
@@ -183,7 +182,7 @@ t.test('an occupied port is reported, and is opened when it is free', async (t) 
   const other = net.createServer().listen(0, '127.0.0.1');
   await once(other, 'listening');
   settings.port = (other.address() as net.AddressInfo).port;
-  configChanges.fire();
+  node.configure({});
   t.match(
     await until('a warning', () => dashboard().problems?.().map(sentencesOf)[0]),
     /it is in use.*--set port=/,
@@ -199,7 +198,7 @@ t.test('the end of the site’s CA is reported', async (t) => {
   const ending = await createAuthority('company');
   lastingDates.notAfter = notAfter;
   await client.update(resources.secrets, filledSecret(await client.get(authorityRef), ending, 'itself'));
-  configChanges.fire();
+  node.configure({});
   t.match(
     await until('a warning', () => dashboard().problems?.().map(sentencesOf)[0]),
     /needs a new CA of the site.*expires at.*trivet-site-ca/,

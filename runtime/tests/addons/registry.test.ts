@@ -117,11 +117,11 @@ t.test('skopeo pushes two platforms to one node, and pulls them from the other',
     images.map(({ name, platforms, nodes }) => [name, ...platforms, ...nodes].join(' ')),
     ['registry.trivet.local/shop/web:1 linux/amd64 linux/arm64 a b'],
   );
-  a.state.is = 'offline';
+  a.node.isOnline = false;
   await copy(`--all docker://${two}/shop/web:1 oci:back`);
   t.match(readFileSync(at('back/index.json'), 'utf8'), images[0]!.digest);
   await t.rejects(copy(`oci:both docker://${two}/shop/web:2`), /No second machine.*a is offline/);
-  a.state.is = 'online';
+  a.node.isOnline = true;
   await copy(`--format=v2s2 oci:both docker://${two}/shop/web:2`);
   t.match(await ask('HEAD', '/v2/shop/web/manifests/2'), { 'content-type': mediaTypes.dockerManifest });
   t.match(await ask('GET', '/v2/shop/web/tags/list?n=1'), { text: '"tags":["1"]', link: 'last=1' });
@@ -166,14 +166,15 @@ t.test('the registry refuses bad requests, and says why', async (t) => {
   a.state.freeBytes = 1.5e9 + 100;
   await t.rejects(copy(`oci:large docker://${one}/large:1`), /data partition lacks/);
   await t.rejects(load('large', 'large:1'), { message: /lacks 4 MB/ });
-  Object.assign(a.state, { freeBytes: 9e9, obstacle: 'lost' });
+  a.state.freeBytes = 9e9;
+  a.node.obstacle = 'lost';
   t.match(await ask('GET', '/v2/'), { code: 503, text: 'no quorum' });
   await t.rejects(load('large', 'large:1'), { message: /no quorum/ });
   t.match(await askAgent(at('admin'), 'images.list'), {
     images: [{ nodes: [/^a$/] }],
     warnings: [/no quorum/],
   });
-  a.state.obstacle = null;
+  a.node.obstacle = null;
 });
 
 t.test('load resumes after a broken connection, and after a power cut', async (t) => {

@@ -186,7 +186,7 @@ t.test('quick polls end in spite of a replay, and then only the leader polls', a
 
 t.test('a machine without a quorum polls by itself', async (t) => {
   site.resign();
-  [site.hasQuorum, site.calls] = [false, []];
+  [site.cluster.hasLeader, site.calls] = [false, []];
   await sendRequest(files, ofSite('restart', { machine: 'oslo-3' }));
   t.match(await until('a restart', () => site.tick(20).then(() => site.calls[0])), /^oslo-3 .*system.power/);
 });

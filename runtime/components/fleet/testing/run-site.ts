@@ -2,20 +2,15 @@
  * Runs the whole addon on three machines in this process, with a real API, and a clock that the test moves.
  */
 
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Test } from 'tap';
 import { type AdminCall, serveAdminSocket } from '../../../admin/server.ts';
-import { type Clock, realClock } from '../../../base/clock.ts';
-import { createLog } from '../../../base/logging/log.ts';
+import type { Clock } from '../../../base/clock.ts';
 import { jsonAnswer, textAnswer } from '../../../kubernetes/apiserver/http/plain-answers.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
-import { masterUser, openContext } from '../../../kubernetes/client/open-context.ts';
 import { namespaceOf } from '../../../kubernetes/controllers/testing/open-cluster.ts';
-import type { ComponentContext, RunningComponent, Server } from '../../component.ts';
+import type { RunningComponent, Server } from '../../component.ts';
 import { openSites } from '../../images/testing/open-sites.ts';
-import { answerCall } from '../../runner/node-calls.ts';
 import { start } from '../start.ts';
 
 const names = ['oslo-1', 'oslo-2', 'oslo-3'];
@@ -25,120 +20,58 @@ export async function runSite(t: Test, siteKey: string) {
   const api = await openSites(t);
   const stores = names.map((name) => api.add(name));
   await api.client.create(resources.namespaces, namespaceOf('shop'));
-  const [directory, ending, { clock, tick }] = [
-    mkdtempSync(`${tmpdir()}/site-`),
-    new AbortController(),
-    steppedClock(),
-  ];
+  const { clock, tick } = steppedClock();
   const state = {
-    hasQuorum: true,
     calls: [] as string[],
-    lines: [] as string[],
     answer: async (_call: AdminCall): Promise<unknown> => ({ text: '' }),
     logOf: (_pod: string, _query: URLSearchParams) => '',
   };
   const machines = new Map<string, RunningComponent>();
   const handleAs: Server['handleAs'] = async (user, request) => {
-    const [, node = '', call] = /nodes\/(.*)\/proxy\/(?:calls\/(.*))?/.exec(request.path) ?? [];
-    const [pod, machine] = [/pods\/(.*)\/log$/.exec(request.path)?.[1], machines.get(node)];
+    const pod = /pods\/(.*)\/log$/.exec(request.path)?.[1];
     if (pod) return textAnswer(200, state.logOf(pod, request.query));
-    if (call === 'volumes.mayOffer') return jsonAnswer(200, { result: false });
-    if (call) return await answerCall(machine?.calls?.[call] ?? null, request, user);
-    return machine
-      ? Reflect.apply(machine.pages!.fleet!, null, [])
-      : await api.server.handleAs(masterUser, request);
+    if (request.path.endsWith('/volumes.mayOffer')) return jsonAnswer(200, { result: false });
+    return await api.server.handleAs(user, request);
   };
-  const shared = {
-    server: { handleAs },
-    signal: ending.signal,
-    log: createLog((line) => void state.lines.push(line)),
-  };
-  const [clusterId, nodes] = [crypto.randomUUID(), names.map(describeNode)];
-  for (const self of nodes) {
-    const dataDirectory = `${directory}/${self.name}`;
-    const admin = { socket: `${dataDirectory}/socket` };
-    mkdirSync(dataDirectory);
+  for (const site of stores) {
+    const { node } = site;
+    const admin = { socket: `${node.config.dataDirectory}/socket` };
+    node.configure({ admin, cluster: { siteKey, expect: 3 } });
     const agent = await serveAdminSocket(admin.socket, async (call) => {
       if (call.method === 'settings') return { settings: [] };
-      state.calls.push(`${self.name} ${call.operator}: ${call.method} ${JSON.stringify(call.params)}`);
+      state.calls.push(`${node.name} ${call.operator}: ${call.method} ${JSON.stringify(call.params)}`);
       return await state.answer(call);
     });
     t.teardown(() => agent.close());
-    const context = {
-      ...shared,
-      clock,
-      config: () => ({
-        dataDirectory,
-        admin,
-        addons: {},
-        node: {},
-        operators: [],
-        cluster: { siteKey, expect: 3 },
+    const addons = ['fleet', 'ingress', 'storage', 'alerts'].map((name) => ({ name, state: 'running' }));
+    const running = await start(
+      node.context({
+        server: { handleAs },
+        clock,
+        status: async () => ({ ...node.status(), system: system as never }),
+        addons: async () => ({ addons }) as never,
+        use: async () => ({ site }) as never,
       }),
-      credentials: () => ({ clusterId, nodeId: self.id, privateKey: self.id }),
-      serving: { obstacle: null },
-      members: {
-        known: () => (state.hasQuorum ? nodes : null),
-        ownRole: () => 'voter',
-        isOnline: () => true,
-      },
-      nodeName: () => self.name,
-      status: async () => ({
-        self,
-        nodes,
-        leader: nodes[0]!.id,
-        time: 1,
-        highAvailability: true,
-        problems: [],
-        warnings: [],
-        system,
-      }),
-      addons: async () => ({
-        addons: ['fleet', 'ingress', 'storage', 'alerts'].map((name) => ({ name, state: 'running' })),
-      }),
-      use: async () => ({ site: stores[nodes.indexOf(self)] }),
-      nodeProblems: () => [],
-      componentProblems: async () => [],
-    };
-    machines.set(self.name, await start(context as unknown as ComponentContext));
+    );
+    machines.set(node.name, running);
+    node.running = { ...running, calls: Object.assign(site.calls, running.calls) };
   }
-  const leading = new AbortController();
-  const signal = AbortSignal.any([leading.signal, ending.signal]);
-  const term = openContext({
-    ...shared,
-    signal,
-    clock: realClock,
-    random: Math.random,
-    meterOf: () => undefined as never,
-  });
-  machines.get(names[0]!)!.lead!({ ...term, clock }, shared.server);
-  t.teardown(() => {
-    ending.abort();
-    rmSync(directory, { recursive: true, maxRetries: 5 });
-  });
+  const term = api.openTerm();
+  machines.get(names[0]!)!.lead!({ ...term, clock }, { handleAs });
+  const { client, lines } = api;
   return Object.assign(state, {
-    client: api.client,
+    cluster: api,
+    client,
+    lines,
     stores,
     machines,
     clock,
     tick,
-    resign: () => leading.abort(),
+    resign: term.end,
   });
 }
 
 const system = { name: 'shop', architecture: 'x86_64', target: 'generic', version: '1.4', state: 'good' };
-
-function describeNode(name: string) {
-  return {
-    id: crypto.randomUUID(),
-    name,
-    state: 'member',
-    role: 'voter',
-    online: true,
-    isOnline: true,
-    version: '1.4',
-  };
-}
 
 /** `tick` moves the clock, and waits until the woken loops sleep again. A loop may also have ended. */
 function steppedClock() {

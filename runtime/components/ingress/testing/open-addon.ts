@@ -1,18 +1,12 @@
 /** Runs the addon between a real API server and a real HAProxy. */
 import type { Test } from 'tap';
-import { realClock } from '../../../base/clock.ts';
-import { createLog } from '../../../base/logging/log.ts';
-import { Trigger } from '../../../base/repeat.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
-import { openContext } from '../../../kubernetes/client/open-context.ts';
-import { root } from '../../../kubernetes/controllers/testing/open-cluster.ts';
 import { openServiceIndex } from '../../../kubernetes/network/service-index.ts';
 import { furtherResources } from '../../../kubernetes/node/local-copy/further-resources.ts';
 import { LocalCopy } from '../../../kubernetes/node/local-copy/local-copy.ts';
 import type { NodeNetwork } from '../../../kubernetes/node/network/node-network.ts';
 import { until } from '../../../testing/until.ts';
-import type { ComponentContext } from '../../component.ts';
 import { runIngress } from '../run-ingress.ts';
 import { openApi, refOf } from './open-api.ts';
 import { openProxy } from './open-proxy.ts';
@@ -39,18 +33,7 @@ export async function openAddon(
   const api = await openApi(t);
   await api.create(nodeOf('new', '192.0.2.1'), nodeOf('old', '192.0.2.2'), ...before);
   const copy = new LocalCopy();
-  const ending = new AbortController();
-  const shared = {
-    ...api,
-    clock: realClock,
-    log: createLog((line) => t.comment(line), 'warn'),
-    signal: ending.signal,
-  };
-  const term = openContext({
-    ...shared,
-    server: { handleAs: (_, ...rest) => api.server.handleAs(root, ...rest) },
-    random: Math.random,
-  });
+  const term = api.openTerm();
   const quorum = { isLost: false };
   // The API refuses endpoints on loopback.
   const slices = (key: string) => [
@@ -61,7 +44,7 @@ export async function openAddon(
     },
   ];
   const network = {
-    ...furtherResources({ ...shared, copy, quorum }),
+    ...furtherResources({ ...api, copy, quorum }),
     quorum,
     nodeName: 'new',
     informers: term.informers,
@@ -70,19 +53,12 @@ export async function openAddon(
     machines: { isOnline: () => true, listen: () => {} },
     ingressSources: ['127.0.1.0'],
   };
-  const addons: Record<string, object> = {};
-  const configChanges = new Trigger();
-  const context = {
-    configChanges,
-    ...shared,
-    config: () => ({ addons }),
-    ranges: () => ({ pods: '127.0.0.0/16' }),
-    guard: (listener: unknown) => listener,
-  };
-  const addon = runIngress(context as unknown as ComponentContext, network as unknown as NodeNetwork, proxy);
+  const node = api.addNode('new');
+  const context = node.context({ ranges: () => ({ pods: '127.0.0.0/16' }) as never });
+  const addon = runIngress(context, network as unknown as NodeNetwork, proxy);
   addon.lead(term, api.server);
   const stop = () => {
-    ending.abort();
+    api.stop();
     return addon.stop('disabled');
   };
   t.teardown(stop);
@@ -95,5 +71,5 @@ export async function openAddon(
       },
       20,
     );
-  return { ...shared, addon, addons, configChanges, get, stop, untilStatus, copy, ports, term };
+  return { ...api, addon, node, get, stop, untilStatus, copy, ports, term };
 }

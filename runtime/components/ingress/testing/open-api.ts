@@ -2,9 +2,9 @@
 import type { Test } from 'tap';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { refIn } from '../../../kubernetes/client/object-ref.ts';
-import { namespaceOf, openCluster } from '../../../kubernetes/controllers/testing/open-cluster.ts';
 import { until } from '../../../testing/until.ts';
 import { gatewayGroup } from '../../ingress-api/gateway-api.ts';
+import { openTestSite } from '../../testing/test-site.ts';
 
 /** Traefik needs the last three. */
 const gatewayKinds = [
@@ -18,13 +18,12 @@ const gatewayKinds = [
 ];
 
 export async function openApi(t: Test) {
-  const cluster = await openCluster(t);
+  const cluster = await openTestSite(t, { namespaces: ['default', 'kube-system'] });
   /** Waits until the API serves each kind. */
   const create = async (...objects: readonly ApiObject[]): Promise<void> => {
     for (const object of objects)
       await until(`the ${object.kind} is created`, () => cluster.client.create(refOf(object), object), 20);
   };
-  await create(namespaceOf('default'), namespaceOf('kube-system'));
   return { ...cluster, create, defineGatewayApi: () => create(...gatewayKinds.map(definitionOf)) };
 }
 

@@ -3,18 +3,12 @@
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Test } from 'tap';
-import { createLog } from '../../../base/logging/log.ts';
 import type { Problem } from '../../../base/problems/problem.ts';
-import { openInformers } from '../../../kubernetes/client/machinery/informers.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
-import { openContext } from '../../../kubernetes/client/open-context.ts';
-import {
-  clock,
-  openVirtualCluster,
-  until as untilVirtual,
-} from '../../../kubernetes/controllers/testing/virtual-time.ts';
+import { clock, until as untilVirtual } from '../../../kubernetes/controllers/testing/virtual-time.ts';
 import { signDocument } from '../../../machine/updates/source/signed-document.ts';
 import { makeKey, makeRoot, type RootKeys } from '../../../machine/updates/source/testing/source-keys.ts';
+import { openTestSite } from '../../testing/test-site.ts';
 import { runRollout } from '../run-rollout.ts';
 import { readSource } from '../source.ts';
 import { type MachineOptions, SimulatedMachine } from './simulated-machine.ts';
@@ -75,9 +69,8 @@ export async function openSite(
   isGood: (version: string) => boolean,
   more: Partial<MachineOptions> = {},
 ) {
-  const { client, server } = await openVirtualCluster(t);
+  const { client, log, openTerm } = await openTestSite(t, { isVirtual: true });
   const source = await openSource(t, more.protocolOf);
-  const log = createLog(() => {});
   const problems: Problem[] = [];
   const started: string[] = [];
   const facts = { url: source.url, channel: 'stable', root: makeRoot(1, keys) };
@@ -92,39 +85,32 @@ export async function openSite(
   t.teardown(() => {
     for (const machine of machines) machine.stop();
   });
-  /** Starts the rollout, as if a new node had taken it over. The returned controller ends it. */
-  const lead = (): AbortController => {
-    const term = new AbortController();
-    const dependencies = { clock, random: Math.random, log, signal: term.signal };
-    // The usual informers need roles that do not exist in this cluster.
-    const informers = openInformers({ client, ...dependencies });
-    void runRollout(
-      { ...openContext({ server, ...dependencies }), informers },
-      {
-        client,
-        health: async () => ({ health: problems }),
-        startedAtMilliseconds: Number.NEGATIVE_INFINITY,
-        cluster: () => ({
-          id: 'c',
-          isHighlyAvailable: machines.every(({ isOnline }) => isOnline),
-          members: machines.map(({ name, isOnline }) => {
-            return { name, isOnline, role: 'voter', isLeader: name === 'n1' };
-          }),
+  /** Starts the rollout, as if a new node had taken it over.  */
+  const lead = () => {
+    const term = openTerm();
+    void runRollout(term, {
+      client,
+      health: async () => ({ health: problems }),
+      startedAtMilliseconds: Number.NEGATIVE_INFINITY,
+      cluster: () => ({
+        id: 'c',
+        isHighlyAvailable: machines.every(({ isOnline }) => isOnline),
+        members: machines.map(({ name, isOnline }) => {
+          return { name, isOnline, role: 'voter', isLeader: name === 'n1' };
         }),
-        settings: () => ({
-          automatic: true,
-          windows: [],
-          timeZone: 'UTC',
-          rules: { drainMilliseconds: 900_000, isStrict: false, settleMilliseconds: 600_000 },
-        }),
-        read: ({ url, channel, root }, { roots, indexNumber }) => {
-          const read = readSource({ url, channel, firstRoot: root, knownRoots: roots, indexNumber });
-          reading = Promise.allSettled([read]);
-          return read;
-        },
+      }),
+      settings: () => ({
+        automatic: true,
+        windows: [],
+        timeZone: 'UTC',
+        rules: { drainMilliseconds: 900_000, isStrict: false, settleMilliseconds: 600_000 },
+      }),
+      read: ({ url, channel, root }, { roots, indexNumber }) => {
+        const read = readSource({ url, channel, firstRoot: root, knownRoots: roots, indexNumber });
+        reading = Promise.allSettled([read]);
+        return read;
       },
-    );
-    t.teardown(() => term.abort());
+    });
     return term;
   };
   return { client, source, machines, started, problems, lead };

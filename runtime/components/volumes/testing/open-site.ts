@@ -2,37 +2,27 @@
 
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import type { Test } from 'tap';
-import { createLog } from '../../../base/logging/log.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
-import {
-  namespaceOf,
-  runControllers,
-  runWorkloads,
-} from '../../../kubernetes/controllers/testing/open-cluster.ts';
-import { openVirtualCluster, until } from '../../../kubernetes/controllers/testing/virtual-time.ts';
+import { clock, until } from '../../../kubernetes/controllers/testing/virtual-time.ts';
 import { nodeOfVolume } from '../../../kubernetes/controllers/volumes/local-state.ts';
 import { askPlainHelper } from '../../../kubernetes/node/testing/plain-helper.ts';
 import { keepLocalVolumes } from '../../../kubernetes/node/volumes/keep-local-volumes.ts';
 import { peerWith } from '../../runner/testing/peer.ts';
+import { openTestSite } from '../../testing/test-site.ts';
 import { diskCalls } from '../disks/calls.ts';
 import { allVolumes, type DiskNode } from '../disks/disk-node.ts';
 import { DiskKeeper } from '../disks/keep-disks.ts';
 
 export async function openSite(t: Test, clusterName = 'shop') {
-  const cluster = await openVirtualCluster(t);
-  const { client, clock } = cluster;
-  runControllers(t, cluster);
-  runWorkloads(t, cluster);
+  const site = await openTestSite(t, { isVirtual: true, hasControllers: true, namespaces: ['a', 'b'] });
+  const { client, log, signal } = site;
   await until('the class exists', () =>
     client.find({ ...resources.storageClasses, namespace: '', name: 'local' }),
   );
-  for (const name of 'ab') await client.create(resources.namespaces, namespaceOf(name));
-  const ending = new AbortController();
-  t.teardown(() => ending.abort());
   const members: { id: string; name: string; isOnline: boolean }[] = [];
   const running = new Map<string, { node: DiskNode; keeper: DiskKeeper }>();
   const call: DiskNode['call'] = (name, method, params) =>
-    diskCalls.send(peerWith(running.get(name)!.keeper.calls), name, method, params, ending.signal);
+    diskCalls.send(peerWith(running.get(name)!.keeper.calls), name, method, params, signal);
   const claimRef = (namespace: string) => ({ ...resources.persistentVolumeClaims, namespace, name: 'data' });
   const look = async () => {
     for (const { name } of [...members, ...members].filter(({ isOnline }) => isOnline)) {
@@ -52,7 +42,7 @@ export async function openSite(t: Test, clusterName = 'shop') {
     client,
     members,
     look,
-    stop: () => ending.abort(),
+    stop: site.stop,
     restart(name: string): void {
       const one = running.get(name)!;
       one.keeper = new DiskKeeper(
@@ -61,15 +51,7 @@ export async function openSite(t: Test, clusterName = 'shop') {
       );
     },
     async addNode(name: string, podsDirectory: string): Promise<DiskNode> {
-      const parts = {
-        client,
-        clock,
-        members,
-        call,
-        log: createLog(() => {}),
-        signal: ending.signal,
-        ask: askPlainHelper,
-      };
+      const parts = { client, clock, members, call, log, signal, ask: askPlainHelper };
       const node = {
         ...parts,
         name,

@@ -3,7 +3,6 @@ import { X509Certificate } from 'node:crypto';
 import { createServer } from 'node:http';
 import type { Test } from 'tap';
 import { type Clock, realClock } from '../../../base/clock.ts';
-import { createLog } from '../../../base/logging/log.ts';
 import { challengesRef, readProblems } from '../../../components/certificates/own-objects.ts';
 import {
   type CertificatesOptions,
@@ -18,11 +17,10 @@ import {
 import { pairIn } from '../../../components/certificates/tls-secret.ts';
 import { listen } from '../../../components/ingress/testing/http.ts';
 import { ingressResources } from '../../../components/ingress-api/classes.ts';
+import { openTestSite } from '../../../components/testing/test-site.ts';
 import { addonSettings } from '../../../config/addons/list.ts';
-import { openServer } from '../../../kubernetes/apiserver/http/testing/open-server.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
-import { clientAs, masterUser, openContext } from '../../../kubernetes/client/open-context.ts';
 import { until } from '../../../testing/until.ts';
 
 const signing = { createAuthority, createRequest, issue, renewalId };
@@ -30,9 +28,6 @@ const run = (name: keyof typeof signing, ...words: unknown[]) => Reflect.apply(s
 export const secretRef = (name: string, namespace = 'default') => ({ ...resources.secrets, namespace, name });
 
 export async function openSite(t: Test) {
-  const { server } = await openServer(t);
-  const client = clientAs({ server }, masterUser);
-  const ingress = await openIngress(t, client);
   const settings = { ...addonSettings({ addons: {} }, 'certificates'), enabled: true };
   /** The first is an error of the wall clock. The second moves only the monotonic clock. */
   const time = { aheadMinutes: 0, passedMinutes: 0 };
@@ -41,22 +36,14 @@ export async function openSite(t: Test) {
     wallNow: () => Date.now() + time.aheadMinutes * 60_000,
     after: (milliseconds, work) => realClock.after(milliseconds / 20, work),
   };
-  let term = new AbortController();
-  const stop = () => term.abort();
-  t.teardown(stop);
-  /** The next leader knows only what is in the API, as after a power cut. */
+  const { client, openTerm } = await openTestSite(t, { clock });
+  const ingress = await openIngress(t, client);
+  let term: ReturnType<typeof openTerm> | undefined;
+  const stop = () => term?.end();
   const changeLeader = (): void => {
     stop();
-    term = new AbortController();
-    const context = openContext({
-      // This server has no roles.
-      server: { handleAs: (_, request) => server.handleAs(masterUser, request) },
-      clock,
-      random: Math.random,
-      log: createLog(t.comment.bind(t)),
-      signal: term.signal,
-    });
-    runCertificates(context, {
+    term = openTerm();
+    runCertificates(term, {
       client,
       thread: { run } as CertificatesOptions['thread'],
       clusterName: 'edge',

@@ -8,68 +8,40 @@ import type { DashboardLinks } from '../../../admin/dashboard.ts';
 import { dispatch, localCall } from '../../../admin/server.ts';
 import { startWorker } from '../../../agent/core/start-worker.ts';
 import { realClock } from '../../../base/clock.ts';
+import { createLog } from '../../../base/logging/log.ts';
 import { problemOf } from '../../../base/problems/problem.ts';
-import { Trigger } from '../../../base/repeat.ts';
-import type { ComponentContext } from '../../../components/component.ts';
 import { start } from '../../../components/dashboard/start.ts';
-import { teamOf } from '../../../config/team.ts';
-import { openCluster } from '../../../kubernetes/controllers/testing/open-cluster.ts';
+import { openTestSite } from '../../../components/testing/test-site.ts';
 import { until } from '../../../testing/until.ts';
 
 export async function openDashboardNode(t: Test) {
-  const { server, store, client } = await openCluster(t);
+  const site = await openTestSite(t);
   const settings = { enabled: true, port: 0, tlsSecret: '' };
   /** A test changes these. `passed` and `jumped` are added to the monotonic clock and the wall clock. */
-  const state = { obstacle: null as string | null, passed: 0, jumped: 0, ca: '' };
-  const self = { id: '1', name: 'one', address: '127.0.0.1:7443', role: 'voter', online: true };
-  const config = {
-    team: teamOf([]),
-    dataDirectory: t.testdirName,
+  const state = { passed: 0, jumped: 0, ca: '' };
+  const node = site.addNode('one', {
     addons: { dashboard: settings },
-    api: { address: '127.0.0.1', port: 6443, names: [] },
-    peers: { port: 7443 },
+    api: { address: '127.0.0.1' },
     cluster: { name: 'kitchen' },
-    localCopy: 'all',
-  };
-  const configChanges = new Trigger();
-  const services = {
-    store,
-    server: {
-      handleAs: (user, request) => (state.obstacle ? new Promise(() => {}) : server.handleAs(user, request)),
-    } as ComponentContext['server'],
-    serving: state,
-    config: () => config,
-    credentials: () => ({ clusterId: 'c', nodeId: '1', privateKey: 'key' }),
-    members: {
-      member: () => ({ ...self, addresses: ['127.0.0.1'] }),
-      isTimeAgreed: () => true,
-      ownRole: () => 'voter',
-    },
+  });
+  const full = 'The volume office/salaries is full.';
+  const context = node.context({
     status: async () => ({
-      self,
-      nodes: [self],
-      leader: state.obstacle ? null : '1',
-      reason: null,
-      warnings: ['The volume office/salaries is full.'],
-      problems: [problemOf('SettingNotInForce', 'Cluster', 'The volume office/salaries is full.')],
+      ...node.status(),
+      warnings: [full],
+      problems: [problemOf('SettingNotInForce', 'Cluster', full)],
     }),
-    addons: async () => ({ addons: [], warnings: [] }),
-    nodeName: () => 'one',
-    runningNode: () => null,
-    startThread: (role: string) => startWorker({ role }),
+    startThread: (role) => startWorker({ role }),
     clock: {
       ...realClock,
       now: () => performance.now() + state.passed,
       wallNow: () => Date.now() + state.jumped,
     },
-    log: { info: () => {}, warn: (fields: object) => t.fail(JSON.stringify(fields)) },
-  };
+    log: createLog((line) => void t.fail(line), 'warn'),
+  });
   const run = () => {
     const ended = new AbortController();
-    return {
-      ended,
-      dashboard: start({ ...services, configChanges, signal: ended.signal } as unknown as ComponentContext),
-    };
+    return { ended, dashboard: start({ ...context, signal: ended.signal }) };
   };
   let running = run();
   let port = 0;
@@ -106,13 +78,13 @@ export async function openDashboardNode(t: Test) {
     return { code: answer.statusCode as number, headers: answer.headers, text: await text(answer) };
   };
   return {
-    client,
+    client: site.client,
+    node,
     settings,
     state,
     links,
     ask,
     dashboard: () => running.dashboard,
-    configChanges,
     signIn: async ({ tokens }: DashboardLinks): Promise<string> =>
       JSON.parse((await ask('POST /api/session', tokens[0])).text).session,
     restart: async () => {

@@ -5,19 +5,9 @@ import path from 'node:path';
 import type { Test } from 'tap';
 import { startHelper } from '../../../../image/builder/native/testing/start-helper.ts';
 import { realClock as clock, pause } from '../../../base/clock.ts';
-import { createLog } from '../../../base/logging/log.ts';
-import { protocol } from '../../../base/protocol.ts';
 import { start } from '../../../components/backup/start.ts';
-import type { ComponentContext } from '../../../components/component.ts';
-import { peerWith } from '../../../components/runner/testing/peer.ts';
+import { openTestSite } from '../../../components/testing/test-site.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
-import { openContext } from '../../../kubernetes/client/open-context.ts';
-import {
-  namespaceOf,
-  openCluster,
-  runControllers,
-  runWorkloads,
-} from '../../../kubernetes/controllers/testing/open-cluster.ts';
 import { cri } from '../../../kubernetes/node/engine/cri-messages.ts';
 import { podUidLabel } from '../../../kubernetes/node/pods/labels.ts';
 import { keepLocalVolumes } from '../../../kubernetes/node/volumes/keep-local-volumes.ts';
@@ -26,15 +16,10 @@ import { until } from '../../../testing/until.ts';
 const name = 'one';
 
 export async function openCopyingNode(t: Test) {
-  const ending = new AbortController();
   const helper = await startHelper(t);
-  const cluster = await openCluster(t);
-  const { client, store } = cluster;
-  runControllers(t, cluster);
-  runWorkloads(t, cluster);
-  t.teardown(() => ending.abort());
-  const member = { name, isOnline: true, protocol };
-  const parts = { clock, log: createLog(() => {}), signal: ending.signal };
+  const site = await openTestSite(t, { hasControllers: true, namespaces: ['shop'], clock });
+  const { client, log, signal } = site;
+  const parts = { clock, log, signal };
   /** The UIDs of the pods that run. Each freeze ends before its copy. */
   const running = { pods: [] as string[], freezes: 0 };
   const sandboxOf = (id: string) => ({ id, state: cri.sandboxState.ready, labels: { [podUidLabel]: id } });
@@ -42,41 +27,22 @@ export async function openCopyingNode(t: Test) {
   const freezer = {
     whileFrozen: async (_pods: unknown, seconds: number, work: () => Promise<unknown>) => {
       running.freezes += 1;
-      await pause(clock, seconds * 1000, ending.signal);
+      await pause(clock, seconds * 1000, signal);
       return { result: await work(), hasHeld: false };
     },
   };
   const base = path.dirname(helper.pods);
-  const handleAs: typeof cluster.server.handleAs = (user, request) =>
-    (request.path.includes('/proxy/calls/') ? peerWith(copies.calls!).server : cluster.server).handleAs(
-      user,
-      request,
-    );
-  const copies: ReturnType<typeof start> = start({
-    ...parts,
-    store,
-    server: { handleAs },
-    serving: { obstacle: null },
-    config: () => ({
-      dataDirectory: base,
-      addons: { backup: { freezeSeconds: 1 } },
-      admin: { socket: `${base}/admin` },
-      containers: { helper: helper.socket },
-    }),
-    credentials: () => ({ clusterId: 'cluster' }),
-    nodeName: () => name,
-    runningNode: () => ({ problem: () => '', localPods: () => ({ engine }), freezer }),
-    members: {
-      isOnline: () => member.isOnline,
-      known: () => [member],
-      cluster: () => ({ members: [member] }),
-    },
-  } as unknown as ComponentContext);
+  const member = site.addNode(name, {
+    dataDirectory: base,
+    addons: { backup: { freezeSeconds: 1 } },
+    admin: { socket: `${base}/admin` },
+    containers: { helper: helper.socket },
+  });
+  const runningNode = () => ({ problem: () => '', localPods: () => ({ engine }), freezer }) as never;
+  const copies = start(member.context({ runningNode }));
+  member.running = copies;
   const labels = { 'kubernetes.io/hostname': name };
   await client.create(resources.nodes, { kind: 'Node', apiVersion: 'v1', metadata: { name, labels } });
-  for (const namespace of ['shop', 'kube-system'])
-    if ((await client.find({ ...resources.namespaces, namespace: '', name: namespace })) === null)
-      await client.create(resources.namespaces, namespaceOf(namespace));
   keepLocalVolumes({
     ...parts,
     ...helper,
@@ -85,10 +51,7 @@ export async function openCopyingNode(t: Test) {
     api: client,
     volumes: client,
   });
-  void copies.lead?.(
-    openContext({ ...parts, server: cluster.server, random: Math.random }),
-    cluster.server as never,
-  );
+  copies.lead?.(site.openTerm(), site.server);
   const refOf = (claim: string) => ({ ...resources.persistentVolumeClaims, namespace: 'shop', name: claim });
   const volumeOf = (claim: string) =>
     until(`${claim} has a volume`, async () => (await client.get(refOf(claim))).spec?.volumeName, 120);
@@ -121,6 +84,11 @@ export async function openCopyingNode(t: Test) {
     /** Creates a claim, and its directory as a pod would. */
     addClaim: async (claim: string): Promise<void> => {
       await createClaim(claim);
+      await until(
+        `${claim} is bound`,
+        async () => (await client.get(refOf(claim))).status?.phase === 'Bound',
+        120,
+      );
       mkdirSync(`${helper.pods}/claims/${await volumeOf(claim)}`, { recursive: true });
     },
     inClaim: async (claim: string, script: string) =>
