@@ -1,7 +1,7 @@
 /** `trivet recipe render`: prints the objects of a recipe's application. */
 import path from 'node:path';
 import { stringify } from 'yaml';
-import { formatList } from '../../runtime/components/manifests/parse/list-manifests.ts';
+import { formatList } from '../../runtime/components/manifests/read/parse/list-manifests.ts';
 import { architectureOf } from '../base/architecture.ts';
 import { openCache } from '../base/cache/cache.ts';
 import { composeRecipe, resolveApplication } from '../builder/application/resolve-application.ts';

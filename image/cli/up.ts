@@ -2,7 +2,7 @@
 
 import path from 'node:path';
 import { isRunning } from '../../runtime/base/process-identity.ts';
-import { describeVerdict } from '../../runtime/components/manifests/trial/describe-verdict.ts';
+import { describeVerdict } from '../../runtime/components/manifests/state/describe-verdict.ts';
 import { BuildError } from '../base/build-error.ts';
 import { sudoUser } from '../base/process/sudo-user.ts';
 import { findRecipe } from '../builder/recipe/find-recipe.ts';

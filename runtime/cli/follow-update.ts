@@ -4,7 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { isAdminError } from '../admin/client.ts';
 import type { RolloutAnswer } from '../admin/protocol.ts';
 import { compareVersions } from '../base/version-order.ts';
-import { describeVerdict } from '../components/manifests/trial/describe-verdict.ts';
+import { describeVerdict } from '../components/manifests/state/describe-verdict.ts';
 import { CommandError } from './words/command-error.ts';
 
 export interface FollowOptions {

@@ -2,8 +2,8 @@
 
 import { setTimeout as pause } from 'node:timers/promises';
 import { type AgentAddress, askAgent } from '../admin/client.ts';
-import { describeVerdict } from '../components/manifests/trial/describe-verdict.ts';
-import type { ListReleases } from '../components/manifests/trial/requests.ts';
+import { describeVerdict } from '../components/manifests/state/describe-verdict.ts';
+import type { ListReleases } from '../components/manifests/state/requests.ts';
 import { CommandError } from './words/command-error.ts';
 
 const operations = ['rollback', 'accept', 'retry'] as const;

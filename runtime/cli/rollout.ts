@@ -2,7 +2,7 @@
 
 import { type AgentAddress, askAgent } from '../admin/client.ts';
 import type { RolloutAnswer } from '../admin/protocol.ts';
-import { describeVerdict } from '../components/manifests/trial/describe-verdict.ts';
+import { describeVerdict } from '../components/manifests/state/describe-verdict.ts';
 import { usageError } from './words/command-error.ts';
 
 export const rolloutOperations = ['now', 'pause', 'resume', 'pin', 'unpin'] as const;

@@ -11,7 +11,7 @@ import { type AgentAddress, askAgent as askAgentOnce, connectAdmin } from '../ad
 import type { RolloutAnswer, SystemStatus } from '../admin/protocol.ts';
 import { stopPodsFirst } from '../admin/stop-pods.ts';
 import { packageDirectory } from '../base/package-version.ts';
-import { describeVerdict } from '../components/manifests/trial/describe-verdict.ts';
+import { describeVerdict } from '../components/manifests/state/describe-verdict.ts';
 import { selfContainedComponents } from '../components/needs.ts';
 import { workingAddons } from '../machine/updates/addon-health.ts';
 import { armSlot, disarmSlot } from '../machine/updates/arm-slot.ts';

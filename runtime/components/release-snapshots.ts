@@ -1,4 +1,4 @@
-/** The snapshots from before a release. `backup/snapshots/` does this work for `manifests/trial/`. */
+/** The snapshots from before a release. `backup/snapshots/` does this work for `manifests/prepare/`. */
 
 export interface SnapshotSet {
   /** The value of the snapshots' label. */

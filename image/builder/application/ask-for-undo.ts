@@ -3,12 +3,12 @@ import { parse } from 'yaml';
 import {
   annotationOf,
   eventsOf,
-  releaseAnnotation,
-} from '../../../runtime/components/manifests/hooks/annotations.ts';
-import { formOf } from '../../../runtime/components/manifests/hooks/forms.ts';
-import { isTask } from '../../../runtime/components/manifests/hooks/plan-hook.ts';
-import { isJob, repeatAnnotation } from '../../../runtime/components/manifests/job-runs.ts';
-import type { ParsedManifest } from '../../../runtime/components/manifests/parse/parse-manifests.ts';
+  helmReleaseAnnotation,
+} from '../../../runtime/components/manifests/objects/annotations.ts';
+import { formOf } from '../../../runtime/components/manifests/objects/forms.ts';
+import { isJob, repeatAnnotation } from '../../../runtime/components/manifests/plan/job-runs.ts';
+import { isTask } from '../../../runtime/components/manifests/plan/plan-hook.ts';
+import type { ParsedManifest } from '../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import { isRules } from '../../../runtime/components/manifests/trial/read-rules.ts';
 import type { ApiObject } from '../../../runtime/kubernetes/api/objects/object-bytes.ts';
 import { booleanAt, isSet, stringAt } from '../../../runtime/kubernetes/api/objects/read-path.ts';
@@ -35,7 +35,7 @@ export function askForUndo(manifests: readonly ParsedManifest[], written: unknow
 
 function runsForEachVersion(object: ApiObject | null): boolean {
   if (object === null || !isTask(object) || booleanAt(object, 'spec', 'suspend')) return false;
-  const events = annotationOf(object, releaseAnnotation) === '' ? [] : eventsOf(object);
+  const events = annotationOf(object, helmReleaseAnnotation) === '' ? [] : eventsOf(object);
   if (events.length > 0) return events.some((event) => event.endsWith('upgrade'));
   return isJob(object) && !['false', 'if-spec-changes'].includes(annotationOf(object, repeatAnnotation));
 }

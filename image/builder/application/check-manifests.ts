@@ -3,11 +3,11 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { messageOf } from '../../../runtime/base/message-of.ts';
-import { notRendered } from '../../../runtime/components/manifests/parse/list-manifests.ts';
+import { notRendered } from '../../../runtime/components/manifests/read/parse/list-manifests.ts';
 import type {
   Manifest,
   ParsedManifest,
-} from '../../../runtime/components/manifests/parse/parse-manifests.ts';
+} from '../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import type { ApiObject } from '../../../runtime/kubernetes/api/objects/object-bytes.ts';
 import { typesFile } from '../../../runtime/kubernetes/api/schemas/generated-files.ts';
 import { parseJson } from '../../../runtime/kubernetes/api/schemas/json-text.ts';

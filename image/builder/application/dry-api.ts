@@ -1,7 +1,7 @@
 /** Runs the API server's own steps for a write, without a datastore and without admission. */
 
 import { messageOf } from '../../../runtime/base/message-of.ts';
-import { imageInventory } from '../../../runtime/components/manifests/inventory.ts';
+import { imageInventory } from '../../../runtime/components/manifests/apply/inventory.ts';
 import type { Store } from '../../../runtime/datastore/store.ts';
 import { apiVersionOf } from '../../../runtime/kubernetes/api/api-version.ts';
 import type { ApiObject } from '../../../runtime/kubernetes/api/objects/object-bytes.ts';

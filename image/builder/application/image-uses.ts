@@ -1,5 +1,5 @@
 /** Finds how the containers of the objects start an image. Pure. */
-import type { ParsedManifest } from '../../../runtime/components/manifests/parse/parse-manifests.ts';
+import type { ParsedManifest } from '../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import { listAt, stringAt, stringsAt } from '../../../runtime/kubernetes/api/objects/read-path.ts';
 import { completeName, isReference } from '../../../runtime/kubernetes/node/registries/reference.ts';
 import { resolverSettings } from '../containers/node/check-start.ts';

@@ -1,7 +1,7 @@
 /** Adds up the memory that each machine of a recipe needs, also during an update or after a loss. Pure. */
 
-import { formOf } from '../../../runtime/components/manifests/hooks/forms.ts';
-import { objectsIn } from '../../../runtime/components/manifests/manifest-list.ts';
+import { formOf } from '../../../runtime/components/manifests/objects/forms.ts';
+import { objectsIn } from '../../../runtime/components/manifests/read/manifest-list.ts';
 import { addonNeeds, isAddonEnabled } from '../../../runtime/components/needs.ts';
 import type { ApiObject } from '../../../runtime/kubernetes/api/objects/object-bytes.ts';
 import {

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { recordOf } from '../../../runtime/components/manifests/trial/stored-trial.ts';
+import { recordOf } from '../../../runtime/components/manifests/state/stored-trial.ts';
 import { findUnnamedImages, namedImages } from './named-images.ts';
 import { openProject } from './testing/open-project.ts';
 

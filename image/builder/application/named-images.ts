@@ -1,6 +1,6 @@
 /** Finds the images that objects name, and the objects that leave the choice to an operator. Pure. */
-import { mentionedImages } from '../../../runtime/components/manifests/mentioned-images.ts';
-import type { ParsedManifest } from '../../../runtime/components/manifests/parse/parse-manifests.ts';
+import { mentionedImages } from '../../../runtime/components/manifests/objects/mentioned-images.ts';
+import type { ParsedManifest } from '../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import { isSet, listAt, objectAt, stringAt } from '../../../runtime/kubernetes/api/objects/read-path.ts';
 import { isDefinition } from './api-kinds.ts';
 import { canRunOn } from './pod-platform.ts';

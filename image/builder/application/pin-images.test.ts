@@ -1,7 +1,7 @@
 import t from 'tap';
 import { stringify } from 'yaml';
-import { withChecksums } from '../../../runtime/components/manifests/defaults/restart-on-change.ts';
-import type { Manifest } from '../../../runtime/components/manifests/parse/parse-manifests.ts';
+import { withChecksums } from '../../../runtime/components/manifests/read/defaults/restart-on-change.ts';
+import type { Manifest } from '../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import { hostArchitecture } from '../tools/tools.ts';
 import { openCompose } from './compose/testing/open-compose.ts';
 import { type Pins, pinImages } from './pin-images.ts';

@@ -2,15 +2,16 @@
  * Makes manifests name images by their content. So changed content is a new release with a trial and a way
  * back, and no machine runs a Job with an older image of the same tag. Recipes and fleets use it. Pure.
  */
-import { withChecksums } from '../../../runtime/components/manifests/defaults/restart-on-change.ts';
-import { withoutStringData } from '../../../runtime/components/manifests/edit-object.ts';
-import { annotationOf, eventsOf } from '../../../runtime/components/manifests/hooks/annotations.ts';
-import { inAllForms } from '../../../runtime/components/manifests/hooks/forms.ts';
-import { repeatAnnotation } from '../../../runtime/components/manifests/job-runs.ts';
+
+import { annotationOf, eventsOf } from '../../../runtime/components/manifests/objects/annotations.ts';
+import { withoutStringData } from '../../../runtime/components/manifests/objects/edit-object.ts';
+import { inAllForms } from '../../../runtime/components/manifests/objects/forms.ts';
+import { repeatAnnotation } from '../../../runtime/components/manifests/plan/job-runs.ts';
+import { withChecksums } from '../../../runtime/components/manifests/read/defaults/restart-on-change.ts';
 import type {
   Manifest,
   ParsedManifest,
-} from '../../../runtime/components/manifests/parse/parse-manifests.ts';
+} from '../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import { booleanAt, stringAt, textEntriesAt } from '../../../runtime/kubernetes/api/objects/read-path.ts';
 import {
   completeName,

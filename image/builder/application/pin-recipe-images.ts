@@ -1,7 +1,7 @@
 /** Pins a recipe's images: pulled ones by their digests, the others by tags from their inputs. */
 import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import type { ParsedManifest } from '../../../runtime/components/manifests/parse/parse-manifests.ts';
+import type { ParsedManifest } from '../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import { canonical } from '../../../runtime/kubernetes/controllers/workloads/pod-template.ts';
 import { parseReference } from '../../../runtime/kubernetes/node/registries/reference.ts';
 import { BuildError } from '../../base/build-error.ts';

@@ -1,6 +1,6 @@
 /** Provides the images of a recipe and, on request, those that its objects name. */
 import path from 'node:path';
-import type { ParsedManifest } from '../../../runtime/components/manifests/parse/parse-manifests.ts';
+import type { ParsedManifest } from '../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import {
   completeName,
   isReference,

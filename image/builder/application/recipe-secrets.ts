@@ -1,23 +1,23 @@
 /** Turns the recipe's field `secrets` into Secrets with rules, which each site fills. Pure. */
 
 import {
-  isSecret,
-  withAnnotation,
-  withoutStringData,
-} from '../../../runtime/components/manifests/edit-object.ts';
-import {
   hasGeneratedValues,
   type Rules,
   readDeclarations,
   withRules,
-} from '../../../runtime/components/manifests/generated/declarations.ts';
-import { formatReference } from '../../../runtime/components/manifests/generated/text.ts';
-import { formOf, onlyAnnotation } from '../../../runtime/components/manifests/hooks/forms.ts';
-import { isCreatedOnce, keepAnnotation } from '../../../runtime/components/manifests/kept-fields.ts';
+} from '../../../runtime/components/manifests/apply/generated/declarations.ts';
+import { formatReference } from '../../../runtime/components/manifests/apply/generated/text.ts';
+import {
+  isSecret,
+  withAnnotation,
+  withoutStringData,
+} from '../../../runtime/components/manifests/objects/edit-object.ts';
+import { formOf, onlyAnnotation } from '../../../runtime/components/manifests/objects/forms.ts';
+import { isCreatedOnce, keepAnnotation } from '../../../runtime/components/manifests/plan/kept-fields.ts';
 import type {
   Manifest,
   ParsedManifest,
-} from '../../../runtime/components/manifests/parse/parse-manifests.ts';
+} from '../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import { isCertificate, type RecipeSecret } from '../../../runtime/config/secrets-schema.ts';
 import { objectAt } from '../../../runtime/kubernetes/api/objects/read-path.ts';
 import { BuildError } from '../../base/build-error.ts';

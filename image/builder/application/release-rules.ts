@@ -1,6 +1,6 @@
 /** Turns the recipe's field `release` into an object of the manifests. */
 
-import type { ParsedManifest } from '../../../runtime/components/manifests/parse/parse-manifests.ts';
+import type { ParsedManifest } from '../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import { isRules, readRules } from '../../../runtime/components/manifests/trial/read-rules.ts';
 import { type ReleaseRules, rulesLabel } from '../../../runtime/config/release-schema.ts';
 import { BuildError } from '../../base/build-error.ts';

@@ -5,12 +5,15 @@
 
 import path from 'node:path';
 import { servedRelease } from '../../../runtime/base/kubernetes-release.ts';
-import { applyDefaults } from '../../../runtime/components/manifests/defaults/apply-defaults.ts';
-import { withStandIns } from '../../../runtime/components/manifests/generated/declarations.ts';
-import { formsOf } from '../../../runtime/components/manifests/hooks/forms.ts';
-import { unsetKeptFields } from '../../../runtime/components/manifests/kept-fields.ts';
-import { formatList, mergeManifests } from '../../../runtime/components/manifests/parse/list-manifests.ts';
-import type { ParsedManifest } from '../../../runtime/components/manifests/parse/parse-manifests.ts';
+import { withStandIns } from '../../../runtime/components/manifests/apply/generated/declarations.ts';
+import { formsOf } from '../../../runtime/components/manifests/objects/forms.ts';
+import { unsetKeptFields } from '../../../runtime/components/manifests/plan/kept-fields.ts';
+import { applyDefaults } from '../../../runtime/components/manifests/read/defaults/apply-defaults.ts';
+import {
+  formatList,
+  mergeManifests,
+} from '../../../runtime/components/manifests/read/parse/list-manifests.ts';
+import type { ParsedManifest } from '../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import { deviceObject } from '../../../runtime/config/devices-schema.ts';
 import type { Architecture } from '../../base/architecture.ts';
 import { BuildError } from '../../base/build-error.ts';

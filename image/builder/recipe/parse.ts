@@ -4,7 +4,7 @@ import path from 'node:path';
 import {
   type ReadDocument,
   readDocument,
-} from '../../../runtime/components/manifests/parse/read-document.ts';
+} from '../../../runtime/components/manifests/read/parse/read-document.ts';
 import { parseCheckedYaml } from '../../../runtime/config/checked-yaml.ts';
 import { readYaml } from '../../../runtime/config/read-yaml.ts';
 import { YamlFaultsError } from '../../../runtime/config/yaml-faults.ts';

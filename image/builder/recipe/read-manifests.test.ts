@@ -1,7 +1,10 @@
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
-import { formatList, mergeManifests } from '../../../runtime/components/manifests/parse/list-manifests.ts';
+import {
+  formatList,
+  mergeManifests,
+} from '../../../runtime/components/manifests/read/parse/list-manifests.ts';
 import { BuildError } from '../../base/build-error.ts';
 import { openProject } from '../application/testing/open-project.ts';
 import { planImage } from '../plan/plan.ts';

@@ -5,8 +5,8 @@ import {
   isManifestFile,
   type ManifestText,
   parseTexts,
-} from '../../../runtime/components/manifests/parse/list-manifests.ts';
-import type { ParsedManifest } from '../../../runtime/components/manifests/parse/parse-manifests.ts';
+} from '../../../runtime/components/manifests/read/parse/list-manifests.ts';
+import type { ParsedManifest } from '../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import { YamlFaultsError } from '../../../runtime/config/yaml-faults.ts';
 import { BuildError } from '../../base/build-error.ts';
 import type { RecipeManifests } from './manifests-schema.ts';

@@ -1,5 +1,5 @@
 /** Refuses a result that has one of the owner's secrets. No setting switches this off. */
-import type { ParsedManifest } from '../../../runtime/components/manifests/parse/parse-manifests.ts';
+import type { ParsedManifest } from '../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import { objectAt } from '../../../runtime/kubernetes/api/objects/read-path.ts';
 import { BuildError } from '../../base/build-error.ts';
 import { contentBytes } from '../../base/file-tree/content.ts';

@@ -1,7 +1,7 @@
 /** Checks Kubernetes objects as a strict build does, and the rules that Trivet reads from inside them. */
 import assert from 'node:assert/strict';
-import { describeInvalidRules } from '../../../runtime/components/manifests/generated/declarations.ts';
-import { parseTexts } from '../../../runtime/components/manifests/parse/list-manifests.ts';
+import { describeInvalidRules } from '../../../runtime/components/manifests/apply/generated/declarations.ts';
+import { parseTexts } from '../../../runtime/components/manifests/read/parse/list-manifests.ts';
 import { readRules } from '../../../runtime/components/manifests/trial/read-rules.ts';
 import type { ApiObject } from '../../../runtime/kubernetes/api/objects/object-bytes.ts';
 import { checkManifests } from '../../builder/application/check-manifests.ts';

@@ -3,12 +3,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import { formatLabels } from '../../../runtime/components/fleet/declaration.ts';
 import type { Configuration } from '../../../runtime/components/fleet/format/orders.ts';
-import { describeInvalidRules } from '../../../runtime/components/manifests/generated/declarations.ts';
-import { formatList } from '../../../runtime/components/manifests/parse/list-manifests.ts';
+import { describeInvalidRules } from '../../../runtime/components/manifests/apply/generated/declarations.ts';
+import { formatList } from '../../../runtime/components/manifests/read/parse/list-manifests.ts';
 import type {
   Manifest,
   ParsedManifest,
-} from '../../../runtime/components/manifests/parse/parse-manifests.ts';
+} from '../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import { readRules } from '../../../runtime/components/manifests/trial/read-rules.ts';
 import type { Settings } from '../../../runtime/config/cluster-settings.ts';
 import { BuildError } from '../../base/build-error.ts';

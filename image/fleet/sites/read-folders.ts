@@ -8,11 +8,11 @@ import {
   isManifestFile,
   mergeManifests,
   parseTexts,
-} from '../../../runtime/components/manifests/parse/list-manifests.ts';
+} from '../../../runtime/components/manifests/read/parse/list-manifests.ts';
 import {
   type ParsedManifest,
   parseManifests,
-} from '../../../runtime/components/manifests/parse/parse-manifests.ts';
+} from '../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import type { Settings } from '../../../runtime/config/cluster-settings.ts';
 import { listAt, stringAt } from '../../../runtime/kubernetes/api/objects/read-path.ts';
 import { BuildError } from '../../base/build-error.ts';

@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
-import { manifestsFile } from '../../../runtime/components/manifests/manifest-list.ts';
+import { manifestsFile } from '../../../runtime/components/manifests/read/manifest-list.ts';
 import { imagesDirectory } from '../../builder/containers/make-images.ts';
 import { placeText } from '../../builder/root/place.ts';
 import { exchangeFiles, listImageFolders, planLiveChange } from './live-change.ts';

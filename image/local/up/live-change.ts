@@ -5,7 +5,7 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { canonicalName } from '../../../runtime/components/images/store/record.ts';
-import { manifestsFile } from '../../../runtime/components/manifests/manifest-list.ts';
+import { manifestsFile } from '../../../runtime/components/manifests/read/manifest-list.ts';
 import { earlierImagesOf, earlierMark } from '../../../runtime/kubernetes/node/engine/root-images.ts';
 import { cacheKey } from '../../base/cache/cache.ts';
 import { imagesDirectory } from '../../builder/containers/make-images.ts';

@@ -13,16 +13,16 @@ import {
   isAllApplied,
   namespace,
   problemsIn,
-} from '../../../runtime/components/manifests/inventory.ts';
+} from '../../../runtime/components/manifests/apply/inventory.ts';
 import {
   manifestsFile,
   objectsIn,
   readListText,
   recipeOrigin,
-} from '../../../runtime/components/manifests/manifest-list.ts';
-import { describeVerdict } from '../../../runtime/components/manifests/trial/describe-verdict.ts';
-import { trialStateIn } from '../../../runtime/components/manifests/trial/stored-trial.ts';
-import { trialRef, verdictsIn } from '../../../runtime/components/manifests/trial/verdicts.ts';
+} from '../../../runtime/components/manifests/read/manifest-list.ts';
+import { describeVerdict } from '../../../runtime/components/manifests/state/describe-verdict.ts';
+import { trialStateIn } from '../../../runtime/components/manifests/state/stored-trial.ts';
+import { trialRef, verdictsIn } from '../../../runtime/components/manifests/state/verdicts.ts';
 import type { ApiObject } from '../../../runtime/kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../../runtime/kubernetes/api/objects/read-path.ts';
 import { prepareAddonTrial } from './addon-trial.ts';

@@ -16,7 +16,7 @@ const faults = [
   {
     name: 'pruning deletes PVCs through their owners',
     steps: 'write,changeManifests',
-    edits: [['components/manifests/spare-data.ts', 'if (mayGo ||', 'if (!mayGo ||']],
+    edits: [['components/manifests/apply/spare-data.ts', 'if (mayGo ||', 'if (!mayGo ||']],
   },
   {
     name: 'after recover, machines return under new names and without their volumes',

@@ -1,5 +1,5 @@
 /** Says why the next version cannot reach the running nodes without a restart (`next-version.ts`). */
-import { manifestsFile } from '../../../runtime/components/manifests/manifest-list.ts';
+import { manifestsFile } from '../../../runtime/components/manifests/read/manifest-list.ts';
 import { differences } from '../../builder/application/differences.ts';
 import { agentDirectory } from './cluster-plan.ts';
 import { changedFiles, planLiveChange } from './live-change.ts';

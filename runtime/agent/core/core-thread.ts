@@ -21,7 +21,7 @@ const roles: Readonly<Record<string, (port: MessagePort) => Promise<void>>> = {
   manifests: async (port) => {
     resetPriority();
     const { runJobs } = await import('../../base/threads/jobs.ts');
-    runJobs(port, () => import('../../components/manifests/fetch/fetch-source.ts'));
+    runJobs(port, () => import('../../components/manifests/read/fetch/fetch-source.ts'));
   },
   siteCertificates: async (port) => {
     resetPriority();

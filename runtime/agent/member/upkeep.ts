@@ -134,7 +134,7 @@ export class Upkeep {
     const member = this.#requireMember();
     const claims = await countClaims(member);
     const status = await member.storeCore.status();
-    const { readStoredReleases } = await import('../../components/manifests/trial/applied-releases.ts');
+    const { readStoredReleases } = await import('../../components/manifests/state/applied-releases.ts');
     const { recipientsOf, sealForOperators } = await import('./backup-recipients.ts');
     const team = this.#parts.team();
     const opened: OpenedSnapshot = await member.storeCore.openSnapshot();

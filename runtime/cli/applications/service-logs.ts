@@ -4,7 +4,7 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
 import { messageOf } from '../../base/message-of.ts';
 import { type ApiAccess, openAnswer, requireSuccess } from '../../cluster/operator/api-request.ts';
-import { containersOf } from '../../components/manifests/trial/workloads.ts';
+import { containersOf } from '../../components/manifests/objects/workloads.ts';
 import { explainPods } from '../../components/problems/explain-pod.ts';
 import type { ContainerStatus, Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { CommandError } from '../words/command-error.ts';

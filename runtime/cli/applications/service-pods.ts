@@ -1,7 +1,7 @@
 /** Finds the pods of a service, and puts the state of its container into words. */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ApiAccess } from '../../cluster/operator/api-request.ts';
-import { containersOf } from '../../components/manifests/trial/workloads.ts';
+import { containersOf } from '../../components/manifests/objects/workloads.ts';
 import { ownerOf } from '../../components/problems/application-problems.ts';
 import { explainPods } from '../../components/problems/explain-pod.ts';
 import type { ContainerStatus, Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';

@@ -1,7 +1,7 @@
 /** `trivet stop`, `start` and `restart`. The pods stay, so that containers keep their files. */
 
 import type { ApiAccess } from '../../cluster/operator/api-request.ts';
-import { containersOf } from '../../components/manifests/trial/workloads.ts';
+import { containersOf } from '../../components/manifests/objects/workloads.ts';
 import { hasEnded, isReady } from '../../components/problems/application-problems.ts';
 import { explainPods } from '../../components/problems/explain-pod.ts';
 import { dockerRulesOf } from '../../kubernetes/api/docker-rules.ts';

@@ -5,8 +5,8 @@ import { defineRecord } from '../../base/records/record.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { applyConfigMap, decodeFrom, entryFor } from '../../kubernetes/client/object-records.ts';
 import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
-import { fleetInventory } from '../manifests/inventory.ts';
-import { openStoredList, type StoredList } from '../manifests/stored-list.ts';
+import { fleetInventory } from '../manifests/apply/inventory.ts';
+import { openStoredList, type StoredList } from '../manifests/read/stored-list.ts';
 import { configurationSchema } from './format/orders.ts';
 import { keySecretName, type SiteKey } from './format/site-key.ts';
 

@@ -5,12 +5,12 @@ import { parse } from 'yaml';
 import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { until } from '../../testing/until.ts';
-import { mapOf, openSourceServer } from './fetch/testing/source-server.ts';
-import { sourceListRecord } from './follow-source.ts';
-import { imageInventory, inventoryOf, inventoryRef } from './inventory.ts';
-import { openStoredList } from './stored-list.ts';
+import { imageInventory, inventoryOf, inventoryRef } from './apply/inventory.ts';
+import { mapOf, openSourceServer } from './read/fetch/testing/source-server.ts';
+import { sourceListRecord } from './read/follow-source.ts';
+import { openStoredList } from './read/stored-list.ts';
+import { trialRef } from './state/verdicts.ts';
 import { openSite } from './testing/open-site.ts';
-import { trialRef } from './trial/verdicts.ts';
 
 t.setTimeout(200_000);
 

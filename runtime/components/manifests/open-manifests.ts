@@ -13,21 +13,21 @@ import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { type ClientOptions, clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
-import type { FetchSource } from './fetch/fetched.ts';
-import { followSource } from './follow-source.ts';
+import { fleetInventory, imageInventory, inventoryOf } from './apply/inventory.ts';
+import type { FetchSource } from './read/fetch/fetched.ts';
+import { followSource } from './read/follow-source.ts';
 import {
   imageManifestsReader,
   isDisturbed,
   type OwnManifests,
   readEarlierList,
   shareImageManifests,
-} from './image-manifests.ts';
-import { fleetInventory, imageInventory, inventoryOf } from './inventory.ts';
-import { hashOfManifests, manifestsFile } from './manifest-list.ts';
+} from './read/image-manifests.ts';
+import { hashOfManifests, manifestsFile } from './read/manifest-list.ts';
+import { runSources } from './read/run-sources.ts';
+import { readProblems } from './read/source-status.ts';
 import { runManifests } from './run-manifests.ts';
-import { runSources } from './run-sources.ts';
-import { readProblems } from './source-status.ts';
-import { answerAboutReleases } from './trial/requests.ts';
+import { answerAboutReleases } from './state/requests.ts';
 import type { TrialSites } from './trial/trial-site.ts';
 
 export interface OpenManifestsOptions extends Pick<OwnManifests, 'isImage' | 'sources'> {

@@ -3,10 +3,10 @@ import { faultsOfClaims, joinManifests } from '../../cluster/backup/manifest.ts'
 import type { ResourceName } from '../../kubernetes/client/object-ref.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { until } from '../../kubernetes/controllers/testing/virtual-time.ts';
-import { imageInventory } from './inventory.ts';
+import { imageInventory } from './apply/inventory.ts';
+import { removeTrial } from './state/stored-trial.ts';
 import { inChart, jobOf, objectOf, workloadOf } from './testing/releases.ts';
 import { simulateSite } from './testing/simulated-site.ts';
-import { removeTrial } from './trial/stored-trial.ts';
 
 t.setTimeout(300_000);
 

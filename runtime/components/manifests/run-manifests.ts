@@ -12,34 +12,34 @@ import type { Input } from '../../base/repeat.ts';
 import { repeat, Trigger } from '../../base/repeat.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
-import { labelDroppedClaims } from './claims/dropped-claims.ts';
-import { inventoryRef } from './inventory.ts';
-import { isFinished } from './job-runs.ts';
-import type { ManifestList } from './manifest-list.ts';
-import type { KeeperOptions } from './manifests-keeper.ts';
-import { reasonOf } from './object-applier.ts';
-import { AppliedList } from './trial/applied-list.ts';
-import type { Assessment } from './trial/assess-release.ts';
-import { DataGuard } from './trial/data/guard.ts';
-import { judgeTasks } from './trial/data/judge-tasks.ts';
-import { type DataOutcome, planKept, unseenOutcome } from './trial/data/kept-objects.ts';
-import { countedFindings, findStarting, objectIn, type TrialObservation } from './trial/observation.ts';
-import { endDataReturn } from './trial/outcomes.ts';
-import { imageToAwait, planTrial } from './trial/plan-trial.ts';
-import { Preparation, unprepared } from './trial/preparation.ts';
-import { returnData, returnHandovers, settleSnapshots } from './trial/return-data.ts';
+import { labelDroppedClaims } from './apply/dropped-claims.ts';
+import { inventoryRef } from './apply/inventory.ts';
+import type { KeeperOptions } from './apply/manifests-keeper.ts';
+import { reasonOf } from './apply/object-applier.ts';
+import { DataGuard } from './handover/guard.ts';
+import { isFinished } from './plan/job-runs.ts';
+import { Preparation, unprepared } from './prepare/preparation.ts';
+import type { ManifestList } from './read/manifest-list.ts';
+import { judgeTasks } from './rollback/judge-tasks.ts';
+import { type DataOutcome, planKept, unseenOutcome } from './rollback/kept-objects.ts';
+import { returnData, returnHandovers, settleSnapshots } from './rollback/return-data.ts';
 import {
   appliedRelease,
   type ReleaseRecord,
   type TrialState,
   unprovenOf,
   unprovenRelease,
-} from './trial/state.ts';
-import { recordOf } from './trial/stored-trial.ts';
+} from './state/state.ts';
+import { recordOf } from './state/stored-trial.ts';
+import { type Offer, TrialStore } from './state/trial-store.ts';
+import { AppliedList } from './trial/applied-list.ts';
+import type { Assessment } from './trial/assess-release.ts';
+import { countedFindings, findStarting, objectIn, type TrialObservation } from './trial/observation.ts';
+import { endDataReturn } from './trial/outcomes.ts';
+import { imageToAwait, planTrial } from './trial/plan-trial.ts';
 import { startedRuns } from './trial/tasks.ts';
 import { type Differences, trackBaseline } from './trial/track-baseline.ts';
 import type { TrialSite } from './trial/trial-site.ts';
-import { type Offer, TrialStore } from './trial/trial-store.ts';
 
 export interface ManifestsOptions extends KeeperOptions {
   /** Returns the manifests that are offered now; null if this node must not apply any. */

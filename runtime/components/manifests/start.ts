@@ -5,8 +5,8 @@ import { sourcesSetIn } from '../../config/manifests-schema.ts';
 import { readImageFactsIfValid } from '../../machine/updates/device.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
 import { awaitOffers } from '../volumes/disks/await-offers.ts';
-import { fetchOnThread } from './fetch-on-thread.ts';
 import { openManifests } from './open-manifests.ts';
+import { fetchOnThread } from './read/fetch/fetch-on-thread.ts';
 import { openTrialSites } from './trial/trial-site.ts';
 
 export function start(context: ComponentContext): RunningComponent {

@@ -3,7 +3,7 @@
 import type { Problem } from '../../base/problems/problem.ts';
 import type { ChannelIndex } from '../../machine/updates/source/channel-index.ts';
 import type { NamedSite } from '../../machine/updates/source/choose-update.ts';
-import type { Verdict } from '../manifests/trial/verdicts.ts';
+import type { Verdict } from '../manifests/state/verdicts.ts';
 import type { RolloutMember } from '../nodes/rollout-cluster.ts';
 import type { SystemFacts } from '../nodes/system-facts.ts';
 import type { RolloutState, Times } from './state.ts';

@@ -5,7 +5,7 @@
  */
 
 import { compareVersions } from '../../base/version-order.ts';
-import type { TrialRequest } from '../manifests/trial/verdicts.ts';
+import type { TrialRequest } from '../manifests/state/verdicts.ts';
 import { isAwaited, planLateMachines } from './late-machines.ts';
 import { beginTurn, fromFile } from './next-turn.ts';
 import { withNotices } from './notices.ts';

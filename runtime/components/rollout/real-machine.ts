@@ -14,7 +14,7 @@ import { devicePaths, readImageFactsIfValid } from '../../machine/updates/device
 import { type Offer, offerUpdate } from '../../machine/updates/offered-update.ts';
 import { readSystemStatus } from '../../machine/updates/status.ts';
 import type { ComponentContext } from '../component.ts';
-import { hashOfManifests, manifestsFile } from '../manifests/manifest-list.ts';
+import { hashOfManifests, manifestsFile } from '../manifests/read/manifest-list.ts';
 import { factsIn } from '../nodes/system-facts.ts';
 import { writeBlankOffer } from './blank/blank-offer.ts';
 import { openInstaller } from './install-turn.ts';

@@ -10,8 +10,8 @@ import { headed, type Problem, problemOf, sentencesOf } from '../../base/problem
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { showUrl } from '../downloads/download-error.ts';
-import { imageInventory } from '../manifests/inventory.ts';
-import { sendRequest, trialRef, type Verdict, verdictsIn } from '../manifests/trial/verdicts.ts';
+import { imageInventory } from '../manifests/apply/inventory.ts';
+import { sendRequest, trialRef, type Verdict, verdictsIn } from '../manifests/state/verdicts.ts';
 import { factsIn } from '../nodes/system-facts.ts';
 import { explainSetback, setbacksOf } from './plan-fallback.ts';
 import { explainStranded } from './plan-return.ts';

@@ -4,7 +4,7 @@
  * version is then in the second round's baseline, and one that breaks again fails it for good. Pure.
  */
 import type { Problem } from '../../base/problems/problem.ts';
-import type { TrialRequest } from '../manifests/trial/verdicts.ts';
+import type { TrialRequest } from '../manifests/state/verdicts.ts';
 import { isOfWorkload } from '../problems/application-problems.ts';
 import type { RolloutObservation } from './observation.ts';
 import { siteFailureOf } from './site-failures.ts';

@@ -1,7 +1,7 @@
 /** Joins the verdicts of the application's trial to the rollout's list of failed versions. Pure. */
 import { compareVersions } from '../../base/version-order.ts';
-import { chooseList } from '../manifests/choose-list.ts';
-import type { TrialRequest, Verdict } from '../manifests/trial/verdicts.ts';
+import { chooseList } from '../manifests/read/choose-list.ts';
+import type { TrialRequest, Verdict } from '../manifests/state/verdicts.ts';
 import type { SystemFacts } from '../nodes/system-facts.ts';
 import type { RolloutObservation } from './observation.ts';
 import type { RolloutState } from './state.ts';

@@ -1,9 +1,6 @@
 /** Lets leaders of version 0.5.0 and of today take turns in random trials of releases. */
 import assert from 'node:assert/strict';
 import t from 'tap';
-import type { TrialObservation } from '../../components/manifests/trial/observation.ts';
-import { planTrial } from '../../components/manifests/trial/plan-trial.ts';
-import { readRules } from '../../components/manifests/trial/read-rules.ts';
 import {
   appliedRelease,
   firstTrialState,
@@ -11,8 +8,11 @@ import {
   type TrialState,
   unprovenOf,
   verdictsOf,
-} from '../../components/manifests/trial/state.ts';
-import { decodeState, encodeState } from '../../components/manifests/trial/state-format.ts';
+} from '../../components/manifests/state/state.ts';
+import { decodeState, encodeState } from '../../components/manifests/state/state-format.ts';
+import type { TrialObservation } from '../../components/manifests/trial/observation.ts';
+import { planTrial } from '../../components/manifests/trial/plan-trial.ts';
+import { readRules } from '../../components/manifests/trial/read-rules.ts';
 import { pick, seededRandom } from '../../raft/testing/seeded-random.ts';
 import { openReleased, withCommit } from './testing/released-code.ts';
 

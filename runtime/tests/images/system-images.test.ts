@@ -18,7 +18,7 @@ import { SystemImages } from '../../components/images/system/system-images.ts';
 import { readWanted } from '../../components/images/system/wanted-images.ts';
 import { openSites } from '../../components/images/testing/open-sites.ts';
 import { trialLabel } from '../../components/manifest-labels.ts';
-import { trialRef } from '../../components/manifests/trial/verdicts.ts';
+import { trialRef } from '../../components/manifests/state/verdicts.ts';
 import type { LiveConfig } from '../../config/live-config.ts';
 import {
   readLog,

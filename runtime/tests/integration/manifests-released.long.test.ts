@@ -1,7 +1,7 @@
 /** Tests that a cluster keeps following a Git branch, whether this version or the previous release leads. */
 import t from 'tap';
 import { releasedCommits } from '../../../image/dev/released-versions.ts';
-import { mapOf, openSourceServer } from '../../components/manifests/fetch/testing/source-server.ts';
+import { mapOf, openSourceServer } from '../../components/manifests/read/fetch/testing/source-server.ts';
 import { until } from '../../testing/until.ts';
 import { unpackReleasedProgram } from './testing/released.ts';
 import { makeNodes, type TestNode } from './testing/test-cluster.ts';

@@ -1,6 +1,6 @@
 /** Runs an agent that fetches manifests from real Git and from an archive, as an operator sets it up. */
 import t from 'tap';
-import { mapOf, openSourceServer } from '../../components/manifests/fetch/testing/source-server.ts';
+import { mapOf, openSourceServer } from '../../components/manifests/read/fetch/testing/source-server.ts';
 import { trivetAt } from '../../testing/commands.ts';
 import { until } from '../../testing/until.ts';
 import { makeNodes, type TestNode } from './testing/test-cluster.ts';

@@ -11,9 +11,9 @@ import type { LocalNode, ProgramName } from '../../../image/local/up/local-node.
 import { untilWhole } from '../../admin/testing/cluster-waits.ts';
 import { statusOf } from '../../admin/testing/test-cluster.ts';
 import { runScript } from '../../base/private-host/private-host.ts';
-import { imageInventory } from '../../components/manifests/inventory.ts';
-import { trialStateIn } from '../../components/manifests/trial/stored-trial.ts';
-import { trialRef } from '../../components/manifests/trial/verdicts.ts';
+import { imageInventory } from '../../components/manifests/apply/inventory.ts';
+import { trialStateIn } from '../../components/manifests/state/stored-trial.ts';
+import { trialRef } from '../../components/manifests/state/verdicts.ts';
 import { pick, type Random } from '../../raft/testing/seeded-random.ts';
 import type { Customers } from './customers.ts';
 import { patiently, type Site } from './open-site.ts';

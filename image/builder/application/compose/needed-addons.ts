@@ -1,6 +1,6 @@
 /** Relates a Compose project to the addons of its site. Pure. */
 
-import type { ParsedManifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
+import type { ParsedManifest } from '../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import type { AddonsConfig } from '../../../../runtime/config/addons/list.ts';
 import type { Service } from '../../../../runtime/kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import type { Ingress } from '../../../../runtime/kubernetes/api/schemas/generated/types/api-networking-v1.ts';

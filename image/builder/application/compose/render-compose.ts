@@ -2,7 +2,7 @@
 import { homedir } from 'node:os';
 import path from 'node:path';
 import { messageOf } from '../../../../runtime/base/message-of.ts';
-import type { ParsedManifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
+import type { ParsedManifest } from '../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import { BuildError } from '../../../base/build-error.ts';
 import { composeOptionsOf, type RecipeCompose } from '../../recipe/compose-schema.ts';
 import { Project } from '../../secrets/project.ts';

@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { symlinkSync } from 'node:fs';
 import t from 'tap';
-import { fitManifest } from '../../../../runtime/components/manifests/fit-manifest.ts';
+import { fitManifest } from '../../../../runtime/components/manifests/plan/fit-manifest.ts';
 import type { ApiObject } from '../../../../runtime/kubernetes/api/objects/object-bytes.ts';
 import { listAt, stringAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { addImage, tarOf, writeIndex } from '../../containers/testing/write-layout.ts';

@@ -1,6 +1,6 @@
 /** Adds to a recipe what its field `compose` implies: objects, images and addons. */
 import path from 'node:path';
-import type { ParsedManifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
+import type { ParsedManifest } from '../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import { addonsSchema, expandNames } from '../../../../runtime/config/addons/schema.ts';
 import { objectAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import type { Architecture } from '../../../base/architecture.ts';

@@ -1,5 +1,5 @@
 /** The objects of an application by kind and name, and the names that something else provides. Pure. */
-import type { ParsedManifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
+import type { ParsedManifest } from '../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import type { AddonName } from '../../../../runtime/config/addons/list.ts';
 import { nearestWord } from '../../../../runtime/config/did-you-mean.ts';
 import { listAt, stringAt, stringsAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';

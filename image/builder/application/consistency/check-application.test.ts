@@ -1,5 +1,5 @@
 import t from 'tap';
-import { parseTexts } from '../../../../runtime/components/manifests/parse/list-manifests.ts';
+import { parseTexts } from '../../../../runtime/components/manifests/read/parse/list-manifests.ts';
 import { openProject } from '../testing/open-project.ts';
 import type { Site } from './application.ts';
 import { checkApplication } from './check-application.ts';

@@ -2,8 +2,8 @@
  * Compares the objects of an application with each other, and with the site that runs them. `recipe check`,
  * `build`, `up` and `fleet apply` all call `checkApplication`. Pure, and linear in the size of the objects.
  */
-import type { Reports } from '../../../../runtime/components/manifests/defaults/restart-on-change.ts';
-import type { ParsedManifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
+import type { Reports } from '../../../../runtime/components/manifests/read/defaults/restart-on-change.ts';
+import type { ParsedManifest } from '../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import { checkAnnotationNames } from './annotation-names.ts';
 import { Application, type Finding, type Site } from './application.ts';
 import { checkClasses } from './classes.ts';

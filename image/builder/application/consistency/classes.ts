@@ -3,7 +3,7 @@
  * warnings about Ingresses and LoadBalancer Services. Pure.
  */
 import { className, controllerName } from '../../../../runtime/components/ingress-api/classes.ts';
-import type { ParsedManifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
+import type { ParsedManifest } from '../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import type { AddonName } from '../../../../runtime/config/addons/list.ts';
 import { stringAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { localClass } from '../../../../runtime/kubernetes/controllers/volumes/local-class.ts';

@@ -1,8 +1,8 @@
 /** Finds the ConfigMaps, Secrets, keys, claims and ServiceAccounts that a pod needs and lacks. Pure. */
 import { oncePerObject } from '../../../../runtime/base/once-per-object.ts';
 import { wantedSecrets } from '../../../../runtime/components/certificates/wanted-secrets.ts';
-import { keepAnnotation } from '../../../../runtime/components/manifests/kept-fields.ts';
-import type { ParsedManifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
+import { keepAnnotation } from '../../../../runtime/components/manifests/plan/kept-fields.ts';
+import type { ParsedManifest } from '../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import type { ApiObject } from '../../../../runtime/kubernetes/api/objects/object-bytes.ts';
 import {
   booleanAt,

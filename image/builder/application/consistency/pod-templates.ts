@@ -1,6 +1,6 @@
 /** Reads the pod of a workload, and keeps the path of each part for messages. Pure. */
 
-import type { ParsedManifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
+import type { ParsedManifest } from '../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import {
   booleanAt,
   listAt,

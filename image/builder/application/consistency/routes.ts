@@ -1,5 +1,5 @@
 /** Finds the Ingresses and routes that lead to a missing Service or port, or lack their certificate. Pure. */
-import type { ParsedManifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
+import type { ParsedManifest } from '../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import {
   listAt,
   numberAt,

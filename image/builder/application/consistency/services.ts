@@ -1,5 +1,5 @@
 /** Finds the Services that select no pod, and the named target ports that no pod has. Pure. */
-import type { ParsedManifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
+import type { ParsedManifest } from '../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import {
   isSet,
   listAt,

@@ -4,28 +4,28 @@
  */
 
 import path from 'node:path';
-import { chooseObjects } from '../../../../runtime/components/manifests/choose-objects.ts';
-import { findAbandoned } from '../../../../runtime/components/manifests/claims/abandoned-claims.ts';
 import {
   hasGeneratedValues,
   withStandIns,
-} from '../../../../runtime/components/manifests/generated/declarations.ts';
+} from '../../../../runtime/components/manifests/apply/generated/declarations.ts';
 import {
   annotationOf,
   eventsOf,
-  releaseAnnotation,
-} from '../../../../runtime/components/manifests/hooks/annotations.ts';
-import { formOf } from '../../../../runtime/components/manifests/hooks/forms.ts';
-import { isTask, planHook } from '../../../../runtime/components/manifests/hooks/plan-hook.ts';
-import { isTemporary } from '../../../../runtime/components/manifests/hooks/plan-releases.ts';
-import type { ParsedManifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
+  helmReleaseAnnotation,
+} from '../../../../runtime/components/manifests/objects/annotations.ts';
+import { formOf } from '../../../../runtime/components/manifests/objects/forms.ts';
+import { chooseObjects } from '../../../../runtime/components/manifests/plan/choose-objects.ts';
+import { isTemporary } from '../../../../runtime/components/manifests/plan/plan-helm-releases.ts';
+import { isTask, planHook } from '../../../../runtime/components/manifests/plan/plan-hook.ts';
 import {
   type Apply,
   holdsData,
   type ManifestsPlan,
   planManifests,
   type WantedObject,
-} from '../../../../runtime/components/manifests/plan-manifests.ts';
+} from '../../../../runtime/components/manifests/plan/plan-manifests.ts';
+import { findAbandoned } from '../../../../runtime/components/manifests/prepare/abandoned-claims.ts';
+import type { ParsedManifest } from '../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import { readRules } from '../../../../runtime/components/manifests/trial/read-rules.ts';
 import type { ApiObject } from '../../../../runtime/kubernetes/api/objects/object-bytes.ts';
 import { isSet, listAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
@@ -102,19 +102,19 @@ async function playUpdate(
 function planUpdate(listed: readonly WantedObject[], site: DrySite) {
   const complete = { run: '', action: 'install', done: 1, total: 1 } as const;
   const charts = new Map([...site.values()].map(({ manifest }) => [chartOf(manifest), complete]));
-  const left = leftAt(site, listed).map((one) => ({ ...one, isInUse: false }));
-  const chosen = chooseObjects({ wanted: listed, left }, '', charts);
+  const dropped = droppedAt(site, listed).map((one) => ({ ...one, isInUse: false }));
+  const chosen = chooseObjects({ wanted: listed, dropped }, '', charts);
   const wanted = chosen.wanted.map((one) => ({ ...one, manifest: withStandIns(one.manifest) }));
-  return { wanted, plan: planManifests(setId, wanted, chosen.left) };
+  return { wanted, plan: planManifests(setId, wanted, chosen.dropped) };
 }
 
-function leftAt(site: DrySite, wanted: readonly WantedObject[]) {
+function droppedAt(site: DrySite, wanted: readonly WantedObject[]) {
   const keys = new Set(wanted.map(({ key }) => key));
   return [...site.values()].filter(({ key }) => !keys.has(key));
 }
 
 function listRemovals(site: DrySite, wanted: readonly WantedObject[], plan: ManifestsPlan) {
-  const { deleted = [], kept = [] } = Object.groupBy(leftAt(site, wanted), ({ key }) =>
+  const { deleted = [], kept = [] } = Object.groupBy(droppedAt(site, wanted), ({ key }) =>
     plan.removals.some((one) => one.key === key) ? 'deleted' : 'kept',
   );
   return {
@@ -124,7 +124,7 @@ function listRemovals(site: DrySite, wanted: readonly WantedObject[], plan: Mani
 }
 
 function chartOf(object: ApiObject): string {
-  return annotationOf(object, releaseAnnotation);
+  return annotationOf(object, helmReleaseAnnotation);
 }
 
 function isHook(object: ApiObject): boolean {

@@ -1,7 +1,10 @@
 /** Makes the objects that a site has after it has run a version. */
-import { imageInventory, setIdOf } from '../../../../runtime/components/manifests/inventory.ts';
-import { keyOf } from '../../../../runtime/components/manifests/observe.ts';
-import { planManifests, type WantedObject } from '../../../../runtime/components/manifests/plan-manifests.ts';
+import { imageInventory, setIdOf } from '../../../../runtime/components/manifests/apply/inventory.ts';
+import { keyOf } from '../../../../runtime/components/manifests/plan/observe.ts';
+import {
+  planManifests,
+  type WantedObject,
+} from '../../../../runtime/components/manifests/plan/plan-manifests.ts';
 import type { ApiObject } from '../../../../runtime/kubernetes/api/objects/object-bytes.ts';
 import { objectAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { type ApiKind, findKind } from '../api-kinds.ts';

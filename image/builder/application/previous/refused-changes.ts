@@ -1,6 +1,7 @@
 /** Asks the API's code whether an object can change, and explains its refusals. */
-import { beforeRecreate } from '../../../../runtime/components/manifests/fit-manifest.ts';
-import { imageInventory } from '../../../../runtime/components/manifests/inventory.ts';
+
+import { imageInventory } from '../../../../runtime/components/manifests/apply/inventory.ts';
+import { beforeRecreate } from '../../../../runtime/components/manifests/plan/fit-manifest.ts';
 import type { ApiObject } from '../../../../runtime/kubernetes/api/objects/object-bytes.ts';
 import { objectAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { differences } from '../differences.ts';

@@ -1,24 +1,24 @@
 /**
- * Makes one list of a chart's installation and upgrade (runtime/components/manifests/hooks/forms.ts). Pure.
+ * Makes one list of a chart's installation and upgrade (runtime/components/manifests/objects/forms.ts). Pure.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { isSecret, withAnnotation } from '../../../../runtime/components/manifests/edit-object.ts';
 import {
   generateAnnotation,
   hasGeneratedValues,
-} from '../../../../runtime/components/manifests/generated/declarations.ts';
+} from '../../../../runtime/components/manifests/apply/generated/declarations.ts';
 import {
   annotationOf,
   eventsOf,
   hookAnnotation,
-} from '../../../../runtime/components/manifests/hooks/annotations.ts';
+} from '../../../../runtime/components/manifests/objects/annotations.ts';
+import { isSecret, withAnnotation } from '../../../../runtime/components/manifests/objects/edit-object.ts';
 import {
   type Action,
   mergePatch,
   onlyAnnotation,
   upgradeAnnotation,
-} from '../../../../runtime/components/manifests/hooks/forms.ts';
-import type { ParsedManifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
+} from '../../../../runtime/components/manifests/objects/forms.ts';
+import type { ParsedManifest } from '../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import type { RecipeChart } from '../../recipe/charts-schema.ts';
 import { annotate, idOf } from './chart-objects.ts';
 import type { Rendering } from './generated/varying-fields.ts';

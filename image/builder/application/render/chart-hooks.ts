@@ -1,10 +1,13 @@
 /**
- * Prepares the hooks of a chart for the cluster, which runs them (runtime/components/manifests/hooks). Pure.
+ * Prepares the hooks of a chart for the cluster, which runs them (runtime/components/manifests/plan). Pure.
  */
 
-import { eventsOf, releaseAnnotation } from '../../../../runtime/components/manifests/hooks/annotations.ts';
-import { hasForms } from '../../../../runtime/components/manifests/hooks/forms.ts';
-import type { ParsedManifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
+import {
+  eventsOf,
+  helmReleaseAnnotation,
+} from '../../../../runtime/components/manifests/objects/annotations.ts';
+import { hasForms } from '../../../../runtime/components/manifests/objects/forms.ts';
+import type { ParsedManifest } from '../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import { BuildError } from '../../../base/build-error.ts';
 import type { RecipeChart } from '../../recipe/charts-schema.ts';
 import { annotate, idOf, isLeftOutHook, titleOf } from './chart-objects.ts';
@@ -45,6 +48,6 @@ export function asRelease(
   return all.map((one) =>
     one.object.kind === 'Namespace' || isInCrds(one)
       ? one
-      : annotate(one, releaseAnnotation, `${chart.namespace}/${chart.name}`),
+      : annotate(one, helmReleaseAnnotation, `${chart.namespace}/${chart.name}`),
   );
 }

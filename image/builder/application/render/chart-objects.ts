@@ -1,15 +1,15 @@
 /** Does with rendered objects what Helm does when it installs them, or refuses them. Pure. */
 
+import { eventsOf } from '../../../../runtime/components/manifests/objects/annotations.ts';
 import {
   withAnnotation,
   withField,
   withoutStringData,
-} from '../../../../runtime/components/manifests/edit-object.ts';
-import { eventsOf } from '../../../../runtime/components/manifests/hooks/annotations.ts';
+} from '../../../../runtime/components/manifests/objects/edit-object.ts';
 import type {
   Manifest,
   ParsedManifest,
-} from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
+} from '../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import { BuildError } from '../../../base/build-error.ts';
 import type { RecipeChart } from '../../recipe/charts-schema.ts';
 import { type ApiKind, findKind } from '../api-kinds.ts';

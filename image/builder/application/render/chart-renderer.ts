@@ -5,7 +5,7 @@ import { fullVersion } from '../../../../runtime/base/kubernetes-release.ts';
 import type {
   Manifest,
   ParsedManifest,
-} from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
+} from '../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import { BuildError } from '../../../base/build-error.ts';
 import { cacheKey } from '../../../base/cache/cache.ts';
 import type { RecipeChart } from '../../recipe/charts-schema.ts';

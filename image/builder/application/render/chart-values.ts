@@ -7,8 +7,8 @@ import { parseAllDocuments } from 'yaml';
 import {
   type ReadDocument,
   readDocument,
-} from '../../../../runtime/components/manifests/parse/read-document.ts';
-import { splitDocuments } from '../../../../runtime/components/manifests/parse/split-documents.ts';
+} from '../../../../runtime/components/manifests/read/parse/read-document.ts';
+import { splitDocuments } from '../../../../runtime/components/manifests/read/parse/split-documents.ts';
 import { isPlainMap } from '../../../../runtime/config/checked-yaml.ts';
 import { YamlFaultsError } from '../../../../runtime/config/yaml-faults.ts';
 import { BuildError } from '../../../base/build-error.ts';

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { mkdtemp, readdir, readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
-import { isHidden } from '../../../../runtime/components/manifests/parse/list-manifests.ts';
+import { isHidden } from '../../../../runtime/components/manifests/read/parse/list-manifests.ts';
 import { parseReference } from '../../../../runtime/kubernetes/node/registries/reference.ts';
 import { BuildError } from '../../../base/build-error.ts';
 import { digestOf } from '../../containers/write-image.ts';

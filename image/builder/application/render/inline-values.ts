@@ -4,7 +4,7 @@
  * counts only where the chart expects a switch or a number. Pure.
  */
 
-import type { ReadDocument } from '../../../../runtime/components/manifests/parse/read-document.ts';
+import type { ReadDocument } from '../../../../runtime/components/manifests/read/parse/read-document.ts';
 import { valueAt } from '../../../../runtime/config/yaml-faults.ts';
 import { type Difference, differences } from '../differences.ts';
 

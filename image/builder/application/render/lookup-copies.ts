@@ -4,12 +4,12 @@
  * those Secrets, so it also finds hashed and encoded copies.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { isSecret, withoutStringData } from '../../../../runtime/components/manifests/edit-object.ts';
 import {
   hasGeneratedValues,
   withRules,
-} from '../../../../runtime/components/manifests/generated/declarations.ts';
-import type { Manifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
+} from '../../../../runtime/components/manifests/apply/generated/declarations.ts';
+import { isSecret, withoutStringData } from '../../../../runtime/components/manifests/objects/edit-object.ts';
+import type { Manifest } from '../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import { objectAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { BuildError } from '../../../base/build-error.ts';
 import { differences } from '../differences.ts';

@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { fullVersion } from '../../../../runtime/base/kubernetes-release.ts';
-import type { Manifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
+import type { Manifest } from '../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import type { ApiKind } from '../api-kinds.ts';
 
 export interface Lookup {

@@ -1,7 +1,7 @@
 /** Renders one chart with `helm template`, and makes sure that another build gets the same objects. */
 
-import type { ParsedManifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
-import type { ReadDocument } from '../../../../runtime/components/manifests/parse/read-document.ts';
+import type { ParsedManifest } from '../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
+import type { ReadDocument } from '../../../../runtime/components/manifests/read/parse/read-document.ts';
 import { BuildError } from '../../../base/build-error.ts';
 import { temporaryDirectory } from '../../../base/cache/temporary.ts';
 import type { ChartLock } from '../../packages/lock.ts';

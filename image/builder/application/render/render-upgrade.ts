@@ -1,9 +1,9 @@
 /** Renders a chart as an upgrade of its own installation, and finds out what it keeps by `lookup`. */
 
-import { isSecret, withField } from '../../../../runtime/components/manifests/edit-object.ts';
-import { decode } from '../../../../runtime/components/manifests/generated/text.ts';
-import { eventsOf } from '../../../../runtime/components/manifests/hooks/annotations.ts';
-import type { Manifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
+import { decode } from '../../../../runtime/components/manifests/apply/generated/text.ts';
+import { eventsOf } from '../../../../runtime/components/manifests/objects/annotations.ts';
+import { isSecret, withField } from '../../../../runtime/components/manifests/objects/edit-object.ts';
+import type { Manifest } from '../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import {
   listAt,
   objectAt,

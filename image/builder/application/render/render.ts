@@ -2,7 +2,7 @@
 import type {
   Manifest,
   ParsedManifest,
-} from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
+} from '../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import { BuildError } from '../../../base/build-error.ts';
 import type { ApplicationLock } from '../../packages/lock.ts';
 import type { LocatedRecipe } from '../../recipe/parse.ts';

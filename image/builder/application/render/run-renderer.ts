@@ -4,8 +4,8 @@ import { promisify } from 'node:util';
 import {
   type ParsedManifest,
   parseManifests,
-} from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
-import { splitDocuments } from '../../../../runtime/components/manifests/parse/split-documents.ts';
+} from '../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
+import { splitDocuments } from '../../../../runtime/components/manifests/read/parse/split-documents.ts';
 import { YamlFaultsError } from '../../../../runtime/config/yaml-faults.ts';
 import { BuildError } from '../../../base/build-error.ts';
 import { digestOf } from '../../containers/write-image.ts';

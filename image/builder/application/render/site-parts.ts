@@ -1,11 +1,12 @@
 /** Marks what the cluster leaves to the site at an upgrade, as Helm would or as the recipe says. Pure. */
-import { releasedLabel } from '../../../../runtime/components/manifests/choose-objects.ts';
-import { readDeclarations } from '../../../../runtime/components/manifests/generated/declarations.ts';
-import { annotationOf, eventsOf } from '../../../../runtime/components/manifests/hooks/annotations.ts';
-import { isJob, repeatAnnotation } from '../../../../runtime/components/manifests/job-runs.ts';
-import { keepAnnotation, keptFieldsOf } from '../../../../runtime/components/manifests/kept-fields.ts';
-import { formatKey } from '../../../../runtime/components/manifests/object-key.ts';
-import type { ParsedManifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
+
+import { readDeclarations } from '../../../../runtime/components/manifests/apply/generated/declarations.ts';
+import { annotationOf, eventsOf } from '../../../../runtime/components/manifests/objects/annotations.ts';
+import { formatKey } from '../../../../runtime/components/manifests/objects/object-key.ts';
+import { disownedLabel } from '../../../../runtime/components/manifests/plan/choose-objects.ts';
+import { isJob, repeatAnnotation } from '../../../../runtime/components/manifests/plan/job-runs.ts';
+import { keepAnnotation, keptFieldsOf } from '../../../../runtime/components/manifests/plan/kept-fields.ts';
+import type { ParsedManifest } from '../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import { isSet } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { BuildError } from '../../../base/build-error.ts';
 import type { RecipeChart } from '../../recipe/charts-schema.ts';
@@ -73,7 +74,7 @@ export function releaseOmitted(
   const metadata = {
     name: `trivet-omitted.${chart.namespace}.${chart.name}`,
     namespace: 'kube-system',
-    labels: { [releasedLabel]: 'true' },
+    labels: { [disownedLabel]: 'true' },
   };
   const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { objects: keys.join('\n') } };
   return [{ object, placeOf: omitted[0]!.placeOf }];

@@ -4,7 +4,7 @@ import {
   covers,
   hasKey,
   isSignedBy,
-} from '../../../../runtime/components/manifests/generated/certificate-facts.ts';
+} from '../../../../runtime/components/manifests/apply/generated/certificate-facts.ts';
 import { openKeeper } from '../../../../runtime/components/manifests/testing/open-keeper.ts';
 import { stringAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { objectsOf, openProject } from '../testing/open-project.ts';

@@ -13,9 +13,9 @@ import {
 import { readIndex } from '../../../../runtime/components/fleet/images/download-blob.ts';
 import { runSite } from '../../../../runtime/components/fleet/testing/run-site.ts';
 import { blobOf } from '../../../../runtime/components/images/manifest.ts';
-import { fleetInventory } from '../../../../runtime/components/manifests/inventory.ts';
-import { trialStateIn } from '../../../../runtime/components/manifests/trial/stored-trial.ts';
-import { trialRef } from '../../../../runtime/components/manifests/trial/verdicts.ts';
+import { fleetInventory } from '../../../../runtime/components/manifests/apply/inventory.ts';
+import { trialStateIn } from '../../../../runtime/components/manifests/state/stored-trial.ts';
+import { trialRef } from '../../../../runtime/components/manifests/state/verdicts.ts';
 import { resources } from '../../../../runtime/kubernetes/client/object-ref.ts';
 import { until } from '../../../../runtime/testing/until.ts';
 import { addImage, writeIndex } from '../../../builder/containers/testing/write-layout.ts';

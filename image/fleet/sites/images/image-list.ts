@@ -6,7 +6,7 @@ import { readTextIfPresent, writeFileDurably } from '../../../../runtime/base/fi
 import { type FleetImage, fleetImageSchema } from '../../../../runtime/components/fleet/format/images.ts';
 import { digestSchema, parseJson } from '../../../../runtime/components/images/manifest.ts';
 import { canonicalName } from '../../../../runtime/components/images/store/record.ts';
-import { imagesOf } from '../../../../runtime/components/manifests/trial/stored-trial.ts';
+import { imagesOf } from '../../../../runtime/components/manifests/state/stored-trial.ts';
 import type { ApiObject } from '../../../../runtime/kubernetes/api/objects/object-bytes.ts';
 import { isReference, nameWithDigest } from '../../../../runtime/kubernetes/node/registries/reference.ts';
 import { BuildError } from '../../../base/build-error.ts';

@@ -17,7 +17,7 @@ import {
   prefaceOf,
   serialOf,
 } from '../../../../runtime/components/fleet/format/trust.ts';
-import { formatList } from '../../../../runtime/components/manifests/parse/list-manifests.ts';
+import { formatList } from '../../../../runtime/components/manifests/read/parse/list-manifests.ts';
 import { BuildError } from '../../../base/build-error.ts';
 import { lockFleet, writeFleet } from '../change-fleet.ts';
 import type { Fleet, SiteEntry } from '../fleet-directory.ts';

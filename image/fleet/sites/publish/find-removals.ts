@@ -1,17 +1,18 @@
 /** Finds the removals that can stop an application or lose data, and so need consent. Pure. */
-import { releasedKeys } from '../../../../runtime/components/manifests/choose-objects.ts';
-import { annotationOf } from '../../../../runtime/components/manifests/hooks/annotations.ts';
-import type { Manifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
+
+import { annotationOf } from '../../../../runtime/components/manifests/objects/annotations.ts';
 import {
   referencesOf,
   referencesOfSetting,
   titleOf,
-} from '../../../../runtime/components/manifests/parse/references.ts';
+} from '../../../../runtime/components/manifests/objects/references.ts';
+import { disownedKeys } from '../../../../runtime/components/manifests/plan/choose-objects.ts';
 import {
   holdsData,
   isKept,
   pruneAnnotation,
-} from '../../../../runtime/components/manifests/plan-manifests.ts';
+} from '../../../../runtime/components/manifests/plan/plan-manifests.ts';
+import type { Manifest } from '../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import {
   booleanAt,
   isSet,
@@ -37,7 +38,7 @@ function findObjects(before: Content, after: Content): readonly string[] {
   const [old, next] = [indexOf(before), indexOf(after)];
   if (old.objects.size > 0 && next.objects.size === 0)
     return ['all published objects, because no folder has manifests'];
-  const released = [...releasedKeys([...next.objects.values()])].map((key) => key.replace(' default/', ' '));
+  const released = [...disownedKeys([...next.objects.values()])].map((key) => key.replace(' default/', ' '));
   return [...old.objects].flatMap(([title, object]) => {
     const [successor, uses] = [next.objects.get(title), next.uses.get(title) ?? []];
     if (successor !== undefined)

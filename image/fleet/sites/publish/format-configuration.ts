@@ -1,8 +1,8 @@
 /** Prints a site's configuration as YAML, in one form for `fleet render` and `fleet published`. Pure. */
 import { stringify } from 'yaml';
-import { isSecret, withField } from '../../../../runtime/components/manifests/edit-object.ts';
-import { upgradeAnnotation } from '../../../../runtime/components/manifests/hooks/forms.ts';
-import type { Manifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
+import { isSecret, withField } from '../../../../runtime/components/manifests/objects/edit-object.ts';
+import { upgradeAnnotation } from '../../../../runtime/components/manifests/objects/forms.ts';
+import type { Manifest } from '../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import { isSet, objectAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { type Content, objectsOf } from '../plan-configuration.ts';
 

@@ -8,7 +8,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { isDeepStrictEqual, promisify } from 'node:util';
-import { isManifestFile } from '../../../../runtime/components/manifests/parse/list-manifests.ts';
+import { isManifestFile } from '../../../../runtime/components/manifests/read/parse/list-manifests.ts';
 import { fleetFiles } from '../fleet-directory.ts';
 
 export class GitHistory {

@@ -3,7 +3,7 @@
 import { maxFileBytes, pathOf } from '../../../../runtime/components/fleet/format/layout.ts';
 import { configurationSchema } from '../../../../runtime/components/fleet/format/orders.ts';
 import { openReport } from '../../../../runtime/components/fleet/format/report.ts';
-import { referencesOf, titleOf } from '../../../../runtime/components/manifests/parse/references.ts';
+import { referencesOf, titleOf } from '../../../../runtime/components/manifests/objects/references.ts';
 import type { SiteEntry } from '../fleet-directory.ts';
 import { downloadOrder, type FleetAccess, openOrder } from '../order-files.ts';
 import { objectsOf } from '../plan-configuration.ts';

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { chmodSync } from 'node:fs';
 import t from 'tap';
-import { formsOf } from '../../../../runtime/components/manifests/hooks/forms.ts';
+import { formsOf } from '../../../../runtime/components/manifests/objects/forms.ts';
 import { manifestOf } from '../testing/desk.ts';
 import { openTeam, till } from '../testing/team.ts';
 

@@ -1,5 +1,5 @@
 /** Renders the field `compose` of a fleet's `application.yaml`. It adds neither images nor addons. */
-import type { ParsedManifest } from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
+import type { ParsedManifest } from '../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import type { ComposeSite } from '../../../builder/application/compose/convert/conversion.ts';
 import { type ImageSupply, renderCompose } from '../../../builder/application/compose/render-compose.ts';
 import type { RecipeCompose } from '../../../builder/recipe/compose-schema.ts';

@@ -2,14 +2,17 @@
  * Lays the objects of a site's folders over each other. An object replaces an earlier one, or patches it.
  * Pure.
  */
-import { withField, withoutStringData } from '../../../../runtime/components/manifests/edit-object.ts';
-import { inAllForms } from '../../../../runtime/components/manifests/hooks/forms.ts';
-import { sortKey } from '../../../../runtime/components/manifests/parse/list-manifests.ts';
+import {
+  withField,
+  withoutStringData,
+} from '../../../../runtime/components/manifests/objects/edit-object.ts';
+import { inAllForms } from '../../../../runtime/components/manifests/objects/forms.ts';
+import { titleOf } from '../../../../runtime/components/manifests/objects/references.ts';
+import { sortKey } from '../../../../runtime/components/manifests/read/parse/list-manifests.ts';
 import type {
   Manifest,
   ParsedManifest,
-} from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
-import { titleOf } from '../../../../runtime/components/manifests/parse/references.ts';
+} from '../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import { objectAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { BuildError } from '../../../base/build-error.ts';
 import { choiceOf } from './annotations.ts';

@@ -1,7 +1,7 @@
 /** Reads a folder's `application.yaml`, which has the fields of a recipe that name what is rendered. */
 import path from 'node:path';
 import * as z from 'zod';
-import { readDocument } from '../../../../runtime/components/manifests/parse/read-document.ts';
+import { readDocument } from '../../../../runtime/components/manifests/read/parse/read-document.ts';
 import { recipeSecretsSchema } from '../../../../runtime/config/secrets-schema.ts';
 import { listAt, objectAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { BuildError } from '../../../base/build-error.ts';

@@ -1,9 +1,9 @@
 /** Reads one file of a fleet's folders, which SOPS may have encrypted. */
-import { readDocument } from '../../../../runtime/components/manifests/parse/read-document.ts';
+import { readDocument } from '../../../../runtime/components/manifests/read/parse/read-document.ts';
 import {
   type ManifestDocument,
   splitDocuments,
-} from '../../../../runtime/components/manifests/parse/split-documents.ts';
+} from '../../../../runtime/components/manifests/read/parse/split-documents.ts';
 import { BuildError } from '../../../base/build-error.ts';
 import { readInput } from '../../../builder/recipe/read-input.ts';
 import type { OpenDataKey } from '../sops/age-keys.ts';

@@ -4,11 +4,11 @@
  */
 import { hash } from 'node:crypto';
 import { servedRelease } from '../../../../runtime/base/kubernetes-release.ts';
+import { titleOf } from '../../../../runtime/components/manifests/objects/references.ts';
 import type {
   Manifest,
   ParsedManifest,
-} from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
-import { titleOf } from '../../../../runtime/components/manifests/parse/references.ts';
+} from '../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import { objectAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { BuildError } from '../../../base/build-error.ts';
 import { openCache } from '../../../base/cache/cache.ts';

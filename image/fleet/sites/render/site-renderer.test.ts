@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import t from 'tap';
-import { listManifests } from '../../../../runtime/components/manifests/parse/list-manifests.ts';
+import { listManifests } from '../../../../runtime/components/manifests/read/parse/list-manifests.ts';
 import { stringAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { writeFleet } from '../change-fleet.ts';
 import { readFleet } from '../fleet-directory.ts';

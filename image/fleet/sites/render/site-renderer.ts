@@ -3,14 +3,14 @@
 import { hash } from 'node:crypto';
 import path from 'node:path';
 import { oneAtATime } from '../../../../runtime/components/backup/site.ts';
-import { applyDefaults } from '../../../../runtime/components/manifests/defaults/apply-defaults.ts';
-import { withStandIns } from '../../../../runtime/components/manifests/generated/declarations.ts';
-import { formsOf } from '../../../../runtime/components/manifests/hooks/forms.ts';
-import { mergeManifests } from '../../../../runtime/components/manifests/parse/list-manifests.ts';
+import { withStandIns } from '../../../../runtime/components/manifests/apply/generated/declarations.ts';
+import { formsOf } from '../../../../runtime/components/manifests/objects/forms.ts';
+import { applyDefaults } from '../../../../runtime/components/manifests/read/defaults/apply-defaults.ts';
+import { mergeManifests } from '../../../../runtime/components/manifests/read/parse/list-manifests.ts';
 import type {
   Manifest,
   ParsedManifest,
-} from '../../../../runtime/components/manifests/parse/parse-manifests.ts';
+} from '../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import { addonsSchema } from '../../../../runtime/config/addons/schema.ts';
 import { YamlFaultsError } from '../../../../runtime/config/yaml-faults.ts';
 import { booleanAt, stringAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';

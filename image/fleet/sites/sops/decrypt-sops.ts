@@ -6,7 +6,7 @@ import { isUtf8 } from 'node:buffer';
 import { createDecipheriv, createHash, type Hash, hash } from 'node:crypto';
 import { type Document, parseAllDocuments, visit } from 'yaml';
 import * as z from 'zod';
-import type { ManifestDocument } from '../../../../runtime/components/manifests/parse/split-documents.ts';
+import type { ManifestDocument } from '../../../../runtime/components/manifests/read/parse/split-documents.ts';
 import { BuildError } from '../../../base/build-error.ts';
 import type { OpenDataKey } from './age-keys.ts';
 

@@ -1,6 +1,6 @@
 /** The state of the application in a local cluster, with which `trivet up` ends. Pure. */
 
-import type { Verdict } from '../../../../runtime/components/manifests/trial/verdicts.ts';
+import type { Verdict } from '../../../../runtime/components/manifests/state/verdicts.ts';
 import {
   applicationProblems,
   idOf,

@@ -1,6 +1,6 @@
 /** Words the application's state for the end of `trivet up`. Pure. */
 import { oneLine } from '../../../../runtime/base/terminal-output.ts';
-import { describeVerdict } from '../../../../runtime/components/manifests/trial/describe-verdict.ts';
+import { describeVerdict } from '../../../../runtime/components/manifests/state/describe-verdict.ts';
 import type { ApplicationState } from './application-state.ts';
 
 /** Returns paragraphs, each after an empty line. */

@@ -6,14 +6,14 @@ import {
   isAllApplied,
   namespace,
   problemsIn,
-} from '../../../../runtime/components/manifests/inventory.ts';
+} from '../../../../runtime/components/manifests/apply/inventory.ts';
 import {
   manifestsFile,
   objectsIn,
   readListText,
   recipeOrigin,
-} from '../../../../runtime/components/manifests/manifest-list.ts';
-import { trialRef, verdictsIn } from '../../../../runtime/components/manifests/trial/verdicts.ts';
+} from '../../../../runtime/components/manifests/read/manifest-list.ts';
+import { trialRef, verdictsIn } from '../../../../runtime/components/manifests/state/verdicts.ts';
 import type { ApiObject } from '../../../../runtime/kubernetes/api/objects/object-bytes.ts';
 import { listAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { type ClusterApi, openClusterApi } from '../cluster-api.ts';

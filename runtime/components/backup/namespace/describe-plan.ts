@@ -6,7 +6,7 @@ import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { keyOf } from '../../../kubernetes/client/object-ref.ts';
 import { restoreAnnotation } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
 import { writtenClaims } from '../../../kubernetes/controllers/writers/claim-use.ts';
-import { resourceOf } from '../../manifests/object-key.ts';
+import { resourceOf } from '../../manifests/objects/object-key.ts';
 import type { Observed } from './observe.ts';
 import { describeAccess } from './plan-access.ts';
 import { type ClaimStep, classFor, volumeNameOf } from './plan-claims.ts';

@@ -3,8 +3,8 @@ import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts'
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { type DiscoveredResource, discoverResources } from '../../../kubernetes/client/discover.ts';
 import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
-import { keysIn, setIdOf, namespace as systemNamespace } from '../../manifests/inventory.ts';
-import { resourceOf } from '../../manifests/object-key.ts';
+import { keysIn, setIdOf, namespace as systemNamespace } from '../../manifests/apply/inventory.ts';
+import { resourceOf } from '../../manifests/objects/object-key.ts';
 import { readOrders } from '../restore/orders.ts';
 import type { ObservedClaims } from './plan-claims.ts';
 import type { ObservedObjects } from './plan-objects.ts';

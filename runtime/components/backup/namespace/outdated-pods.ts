@@ -6,8 +6,8 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { controllerOf } from '../../../kubernetes/client/machinery/ownership.ts';
-import type { Manifest } from '../../manifests/parse/parse-manifests.ts';
-import { referencesOf, titleOf } from '../../manifests/parse/references.ts';
+import { referencesOf, titleOf } from '../../manifests/objects/references.ts';
+import type { Manifest } from '../../manifests/read/parse/parse-manifests.ts';
 import type { ObjectStep } from './plan-objects.ts';
 import { kindOf } from './saved-objects.ts';
 

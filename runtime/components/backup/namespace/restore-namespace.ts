@@ -8,7 +8,7 @@ import { claimKey, objectName } from '../../../cluster/backup/manifest.ts';
 import { type PlanItem, planRunningReleases, withoutConsent } from '../../../cluster/backup/restore-plan.ts';
 import { isSet } from '../../../kubernetes/api/objects/read-path.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
-import { readAppliedReleases } from '../../manifests/trial/applied-releases.ts';
+import { readAppliedReleases } from '../../manifests/state/applied-releases.ts';
 import { refusal } from '../claims.ts';
 import type { Caller } from '../replace/replace-volumes.ts';
 import { describeFate, findTarget } from '../restore/find-target.ts';

@@ -2,7 +2,7 @@
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { booleanAt, isSet, listAt, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { snapshotSetOf } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
-import { formatKey } from '../../manifests/object-key.ts';
+import { formatKey } from '../../manifests/objects/object-key.ts';
 import { hasEnded } from '../volumes/plan-volumes.ts';
 
 /** These describe a moment that has passed. */

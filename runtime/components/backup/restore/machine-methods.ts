@@ -9,7 +9,7 @@ import { openBackup } from '../../../cluster/backup/backup-file.ts';
 import { fileRequestSchema, repositorySchema } from '../../../cluster/backup/repository.ts';
 import { sendState } from '../../../cluster/backup/transfer-state.ts';
 import type { Config } from '../../../config/schema.ts';
-import { readOfferedRelease } from '../../manifests/trial/applied-releases.ts';
+import { readOfferedRelease } from '../../manifests/state/applied-releases.ts';
 import { backupPaths } from '../paths.ts';
 import {
   backupsIn,

@@ -4,7 +4,7 @@ import { checkParams } from '../../../admin/check-params.ts';
 import type { AdminResult } from '../../../admin/methods.ts';
 import { objectName } from '../../../cluster/backup/manifest.ts';
 import { type Repository, repositorySchema } from '../../../cluster/backup/repository.ts';
-import { readAppliedReleases } from '../../manifests/trial/applied-releases.ts';
+import { readAppliedReleases } from '../../manifests/state/applied-releases.ts';
 import { readRepository } from '../addon/own-objects.ts';
 import { claimRefOf } from '../claims.ts';
 import { findSavedClaim } from '../repository/choose-claim.ts';

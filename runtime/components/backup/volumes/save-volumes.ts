@@ -8,7 +8,7 @@ import type { Repository } from '../../../cluster/backup/repository.ts';
 import { addonSettings } from '../../../config/addons/list.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { keyOf, resources } from '../../../kubernetes/client/object-ref.ts';
-import { readAppliedReleases } from '../../manifests/trial/applied-releases.ts';
+import { readAppliedReleases } from '../../manifests/state/applied-releases.ts';
 import type { SaveJob } from '../calls.ts';
 import { backupCalls } from '../calls.ts';
 import { saveImages } from '../images/save-images.ts';

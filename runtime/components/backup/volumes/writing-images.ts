@@ -6,7 +6,7 @@ import { keyOf, type ResourceName, resources } from '../../../kubernetes/client/
 import { claimsOf } from '../../../kubernetes/controllers/volumes/plan-protection.ts';
 import { podSpecOf, usedClaims } from '../../../kubernetes/controllers/writers/claim-use.ts';
 import { partOfLabel } from '../../manifest-labels.ts';
-import { claimsIn } from '../../manifests/claims/listed-claims.ts';
+import { claimsIn } from '../../manifests/prepare/listed-claims.ts';
 
 const kinds: readonly ResourceName[] = [resources.deployments, resources.statefulSets, resources.daemonSets];
 

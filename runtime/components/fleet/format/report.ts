@@ -102,7 +102,7 @@ const reportSchema = z.object({
     })
     .nullable(),
   manifests: z.array(z.object({ name: text, origin: text, isApplied: z.boolean() })),
-  /** The verdicts of `manifests/trial/verdicts.ts`, of all lists. */
+  /** The verdicts of `manifests/state/verdicts.ts`, of all lists. */
   releases: z.array(z.object({ origin: text, outcome: text })).optional(),
   keys: keyStateSchema.optional(),
   /** Only with the addon `remote-access`. `fingerprints` are those of the machines' keys. */

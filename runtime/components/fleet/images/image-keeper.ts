@@ -14,11 +14,11 @@ import { DownloadError } from '../../downloads/download-error.ts';
 import type { ImageSite } from '../../images/site.ts';
 import { findLoaded, loadedRecords, recordIn, recordRef } from '../../images/store/record.ts';
 import { readWanted } from '../../images/system/wanted-images.ts';
-import { fleetInventory } from '../../manifests/inventory.ts';
-import type { ManifestList } from '../../manifests/manifest-list.ts';
-import { appliedRelease, verdictsOf } from '../../manifests/trial/state.ts';
-import { loadRelease, recordOf, trialStateIn } from '../../manifests/trial/stored-trial.ts';
-import { trialRef } from '../../manifests/trial/verdicts.ts';
+import { fleetInventory } from '../../manifests/apply/inventory.ts';
+import type { ManifestList } from '../../manifests/read/manifest-list.ts';
+import { appliedRelease, verdictsOf } from '../../manifests/state/state.ts';
+import { loadRelease, recordOf, trialStateIn } from '../../manifests/state/stored-trial.ts';
+import { trialRef } from '../../manifests/state/verdicts.ts';
 import type { FleetImage } from '../format/images.ts';
 import { installImage } from './install-image.ts';
 

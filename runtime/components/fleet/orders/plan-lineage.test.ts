@@ -1,6 +1,6 @@
 import t from 'tap';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
-import { objectsIn } from '../../manifests/manifest-list.ts';
+import { objectsIn } from '../../manifests/read/manifest-list.ts';
 import { type Configuration, originOf } from '../format/orders.ts';
 import { planLineage } from './plan-lineage.ts';
 

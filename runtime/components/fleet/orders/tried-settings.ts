@@ -2,10 +2,10 @@
 
 import type { Settings } from '../../../config/cluster-settings.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
-import { fleetInventory } from '../../manifests/inventory.ts';
-import { appliedRelease } from '../../manifests/trial/state.ts';
-import { loadSettings, trialStateIn } from '../../manifests/trial/stored-trial.ts';
-import { trialRef } from '../../manifests/trial/verdicts.ts';
+import { fleetInventory } from '../../manifests/apply/inventory.ts';
+import { appliedRelease } from '../../manifests/state/state.ts';
+import { loadSettings, trialStateIn } from '../../manifests/state/stored-trial.ts';
+import { trialRef } from '../../manifests/state/verdicts.ts';
 
 /** An undo must not bring back a revoked credential or a receiver that is gone, nor cut the site off. */
 const untried = ['addons.fleet', 'addons.backup', 'addons.alerts'];

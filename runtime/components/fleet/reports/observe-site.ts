@@ -17,9 +17,9 @@ import {
   inventoryOf,
   inventoryRef,
   isAllApplied,
-} from '../../manifests/inventory.ts';
-import { reportedSources } from '../../manifests/source-status.ts';
-import { trialRef, verdictsIn } from '../../manifests/trial/verdicts.ts';
+} from '../../manifests/apply/inventory.ts';
+import { reportedSources } from '../../manifests/read/source-status.ts';
+import { trialRef, verdictsIn } from '../../manifests/state/verdicts.ts';
 import { factsIn } from '../../nodes/system-facts.ts';
 import type { Statuses } from '../../problems/read-statuses.ts';
 import { statusProblems } from '../../problems/status-problems.ts';

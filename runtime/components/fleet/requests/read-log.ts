@@ -2,8 +2,8 @@
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { pathOf, resources } from '../../../kubernetes/client/object-ref.ts';
+import { containersOf } from '../../manifests/objects/workloads.ts';
 import { readPage } from '../../manifests/trial/read-page.ts';
-import { containersOf } from '../../manifests/trial/workloads.ts';
 import { maxAnswerCharacters, type Parameters } from '../format/requests.ts';
 import { type Api, findTarget, podSelectorOf, type Shown } from './find-objects.ts';
 

@@ -14,10 +14,10 @@ import { clientAs, masterUser, openContext } from '../../../kubernetes/client/op
 import { namespaceOf, openCluster } from '../../../kubernetes/controllers/testing/open-cluster.ts';
 import { signLasting } from '../../certificates/lasting-certificate.ts';
 import type { Server } from '../../component.ts';
-import { imageInventory } from '../inventory.ts';
-import { isFinished } from '../job-runs.ts';
-import { ManifestsKeeper } from '../manifests-keeper.ts';
-import type { KeepMode } from '../round.ts';
+import { imageInventory } from '../apply/inventory.ts';
+import { ManifestsKeeper } from '../apply/manifests-keeper.ts';
+import { isFinished } from '../plan/job-runs.ts';
+import type { KeepMode } from '../plan/round.ts';
 import { fastClock } from './fast-clock.ts';
 
 export const secretRef = (name: string, namespace = 'default') => ({ ...resources.secrets, namespace, name });

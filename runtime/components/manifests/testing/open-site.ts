@@ -15,8 +15,8 @@ import { openContext } from '../../../kubernetes/client/open-context.ts';
 import { namespaceOf, openCluster } from '../../../kubernetes/controllers/testing/open-cluster.ts';
 import { until } from '../../../testing/until.ts';
 import { systemAnnotation } from '../../nodes/system-facts.ts';
-import { fetchSource } from '../fetch/fetch-source.ts';
 import { openManifests } from '../open-manifests.ts';
+import { fetchSource } from '../read/fetch/fetch-source.ts';
 import { fastClock } from './fast-clock.ts';
 import { noSnapshots, testSite } from './test-site.ts';
 

@@ -10,16 +10,16 @@ import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform } from '../../../kubernetes/client/writes.ts';
 import type { Workloads } from '../../problems/application-problems.ts';
 import { followWorkloads } from '../../problems/follow-workloads.ts';
-import { asUpgrade } from '../hooks/forms.ts';
-import type { ManifestList } from '../manifest-list.ts';
-import { type KeeperOptions, ManifestsKeeper, type Round } from '../manifests-keeper.ts';
-import { reasonOf } from '../object-applier.ts';
-import type { KeepMode } from '../round.ts';
+import { type KeeperOptions, ManifestsKeeper, type Round } from '../apply/manifests-keeper.ts';
+import { reasonOf } from '../apply/object-applier.ts';
+import { asUpgrade } from '../objects/forms.ts';
+import { containersOf, isStarting } from '../objects/workloads.ts';
+import type { KeepMode } from '../plan/round.ts';
+import type { ManifestList } from '../read/manifest-list.ts';
+import { appliedRelease, type ReleaseRecord, type TrialState, unprovenOf, watchOf } from '../state/state.ts';
 import { type Assessment, assessRelease } from './assess-release.ts';
 import { readRules } from './read-rules.ts';
-import { appliedRelease, type ReleaseRecord, type TrialState, unprovenOf, watchOf } from './state.ts';
 import type { TrialSite } from './trial-site.ts';
-import { containersOf, isStarting } from './workloads.ts';
 
 /** The pause between two rounds if everything is applied. It is also the longest pause after an error. */
 const restMilliseconds = 120_000;

@@ -10,16 +10,10 @@ import { stringifyJson } from '../../../kubernetes/api/schemas/json-text.ts';
 import { isStopped } from '../../../kubernetes/api/service-commands.ts';
 import { hasEnded, idOf, isReady, ownerOf, type Workloads } from '../../problems/application-problems.ts';
 import { explainPods } from '../../problems/explain-pod.ts';
+import type { Refusal } from '../apply/inventory.ts';
+import type { Round } from '../apply/manifests-keeper.ts';
 import { manifests as manifestsComponent } from '../declaration.ts';
-import { isTask } from '../hooks/plan-hook.ts';
-import type { Refusal } from '../inventory.ts';
-import { hashOf } from '../job-runs.ts';
-import type { Round } from '../manifests-keeper.ts';
-import { isAboutSecret } from '../object-key.ts';
-import { aspectOf, type Finding, type ReleaseLook } from './observation.ts';
-import { servingFindings } from './serving.ts';
-import type { Watch } from './state.ts';
-import { type ListedTask, type TaskState, taskState } from './tasks.ts';
+import { isAboutSecret } from '../objects/object-key.ts';
 import {
   containersOf,
   isPulling,
@@ -32,7 +26,13 @@ import {
   subjectOfKey,
   type Workload,
   workloadsBySubject,
-} from './workloads.ts';
+} from '../objects/workloads.ts';
+import { hashOf } from '../plan/job-runs.ts';
+import { isTask } from '../plan/plan-hook.ts';
+import type { Watch } from '../state/state.ts';
+import { aspectOf, type Finding, type ReleaseLook } from './observation.ts';
+import { servingFindings } from './serving.ts';
+import { type ListedTask, type TaskState, taskState } from './tasks.ts';
 
 export interface ReleaseFacts {
   readonly objects: readonly ApiObject[];
@@ -117,7 +117,7 @@ export function assessRelease(facts: ReleaseFacts): Assessment {
       .filter(({ code, subject }) => code !== 'CheckFailed' && !subjects.has(subject))
       .map(({ subject }) => subject),
     spared: round.spared.map(subjectOfKey),
-    dropsObjects: round.left.length > 0,
+    dropsObjects: round.dropped.length > 0,
     succeededTasks: succeeded.length,
     templates: hashOf(stringifyJson(own.map(({ live }) => live.spec?.template))),
     isWorking: running !== undefined || [...own, ...tasks].some(({ pods }) => pods.some(isAtWork)),
@@ -179,14 +179,14 @@ export function foreignWorkloads(
  * A release is not blamed for what it drops, nor for what others have created or changed during its trial.
  */
 function excuses({ round, foreignBefore }: ReleaseFacts, foreign: Watch['foreign']) {
-  const left = new Set(round.left.map(subjectOfKey));
+  const dropped = new Set(round.dropped.map(subjectOfKey));
   return ({ code, subject, rivals = [] }: Problem): boolean =>
     // The trial has fresher facts about its own list, and the other lists have their own trials.
     (code in manifestsComponent.problems && code !== 'CheckFailed') ||
     (foreignBefore !== null &&
-      (left.has(subject) ||
+      (dropped.has(subject) ||
         // A renamed object gets its route or address only when its predecessor is pruned.
-        (rivals.length > 0 && rivals.every((rival) => left.has(rival))) ||
+        (rivals.length > 0 && rivals.every((rival) => dropped.has(rival))) ||
         (subject in foreign && foreign[subject] !== foreignBefore[subject])));
 }
 

@@ -8,7 +8,7 @@ import { portOf } from '../../../base/http/url-parts.ts';
 import { type Problem, problemOf } from '../../../base/problems/problem.ts';
 import { type HttpCheck, serviceIn } from '../../../config/release-schema.ts';
 import type { Server } from '../../component.ts';
-import { reasonOf } from '../object-applier.ts';
+import { reasonOf } from '../apply/object-applier.ts';
 import { type Page, readPage } from './read-page.ts';
 
 const limitMilliseconds = 10_000;

@@ -4,8 +4,8 @@ import { stripVTControlCharacters } from 'node:util';
 import { timeoutSignal } from '../../../base/host/time.ts';
 import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import type { Server } from '../../component.ts';
+import { containersOf } from '../objects/workloads.ts';
 import { readPage } from './read-page.ts';
-import { containersOf } from './workloads.ts';
 
 const maxLines = 15;
 const maxCharacters = 2_000;

@@ -2,9 +2,9 @@
 
 import type { Problem } from '../../../base/problems/problem.ts';
 import { findRegressions } from '../../problems/regressions.ts';
-import type { Handover } from './data/record.ts';
-import type { ReleaseRecord, Snapshots, TrialState, Watch } from './state.ts';
-import type { TrialRequest } from './verdicts.ts';
+import type { Handover } from '../handover/record.ts';
+import type { ReleaseRecord, Snapshots, TrialState, Watch } from '../state/state.ts';
+import type { TrialRequest } from '../state/verdicts.ts';
 
 /** A problem of the site, or a part of the release that is not complete yet. */
 export interface Finding extends Pick<Problem, 'subject' | 'severity' | 'title' | 'isOfUplink'> {

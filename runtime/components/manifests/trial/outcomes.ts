@@ -2,9 +2,7 @@
  * The changes of the state by which a release begins its trial, passes, fails, or obeys an operator. Pure.
  */
 
-import { dataOf, needsExamination, passedData, type ReleaseData, setsOf } from './data/record.ts';
-import type { ReleaseLook, TrialObservation } from './observation.ts';
-import { countedFindings, objectIn } from './observation.ts';
+import { dataOf, needsExamination, passedData, type ReleaseData, setsOf } from '../handover/record.ts';
 import {
   appliedRelease,
   type Failure,
@@ -16,8 +14,10 @@ import {
   unprovenOf,
   unprovenRelease,
   watchOf,
-} from './state.ts';
-import type { TrialRequest } from './verdicts.ts';
+} from '../state/state.ts';
+import type { TrialRequest } from '../state/verdicts.ts';
+import type { ReleaseLook, TrialObservation } from './observation.ts';
+import { countedFindings, objectIn } from './observation.ts';
 
 interface Condemnation {
   readonly reason: string;

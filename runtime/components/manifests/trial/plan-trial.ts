@@ -5,7 +5,19 @@
 
 import { compareVersions } from '../../../base/version-order.ts';
 import { type Baseline, baselineOf } from '../../problems/regressions.ts';
-import { awaitUndo, forgetRepaired } from './judge-undo.ts';
+import { awaitUndo, forgetRepaired } from '../rollback/judge-undo.ts';
+import { isHeldBack } from '../rollback/restored-data.ts';
+import {
+  appliedRelease,
+  barrierSince,
+  newWatch,
+  type PreparingTrial,
+  type TrialState,
+  unprovenOf,
+  unprovenRelease,
+  type Watch,
+  type WatchingTrial,
+} from '../state/state.ts';
 import {
   aspectOf,
   countedFindings,
@@ -26,18 +38,6 @@ import {
   withBarrier,
   withoutDataRule,
 } from './outcomes.ts';
-import { isHeldBack } from './restored-data.ts';
-import {
-  appliedRelease,
-  barrierSince,
-  newWatch,
-  type PreparingTrial,
-  type TrialState,
-  unprovenOf,
-  unprovenRelease,
-  type Watch,
-  type WatchingTrial,
-} from './state.ts';
 
 /** A release that is visibly at work gets this many times its `trialSeconds`. */
 const workFactor = 6;

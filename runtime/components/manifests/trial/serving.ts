@@ -7,8 +7,8 @@ import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts'
 import type { ContainerStatus, Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { replicasOf, templateOf } from '../../../kubernetes/controllers/writers/claim-use.ts';
 import { idOf, ownerOf } from '../../problems/application-problems.ts';
+import { subjectOf } from '../objects/workloads.ts';
 import { aspectOf, type Finding } from './observation.ts';
-import { subjectOf } from './workloads.ts';
 
 /** A program that has run for this long is not one that prepares something and ends. */
 const lastingMilliseconds = 300_000;

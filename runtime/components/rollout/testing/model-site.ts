@@ -5,7 +5,7 @@
 
 import assert from 'node:assert/strict';
 import { problemOf } from '../../../base/problems/problem.ts';
-import type { Verdict } from '../../manifests/trial/verdicts.ts';
+import type { Verdict } from '../../manifests/state/verdicts.ts';
 import { findLoss, type RolloutObservation } from '../observation.ts';
 import { planOwnSlot } from '../plan-own-slot.ts';
 import { planRollout } from '../plan-rollout.ts';

@@ -12,7 +12,7 @@ import { clock, openVirtualCluster, until } from '../../../kubernetes/controller
 import { runClaimBinding } from '../../../kubernetes/controllers/volumes/bind-claims.ts';
 import { localClass } from '../../../kubernetes/controllers/volumes/local-class.ts';
 import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
-import { fitManifest } from '../../manifests/fit-manifest.ts';
+import { fitManifest } from '../../manifests/plan/fit-manifest.ts';
 import { runVolumes } from '../leader/run-volumes.ts';
 import { gibibyte } from '../testing/samples.ts';
 import { ClassChooser } from './choose-classes.ts';

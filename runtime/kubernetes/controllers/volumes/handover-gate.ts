@@ -1,6 +1,6 @@
 /**
  * While a release gives a claim to a new program, an annotation of the claim says which pods may be scheduled
- * to write to it (`components/manifests/trial/data/`). Pods are told apart by the revision of their template.
+ * to write to it (`components/manifests/handover/`). Pods are told apart by the revision of their template.
  * Pure.
  */
 import { stringAt } from '../../api/objects/read-path.ts';

@@ -165,14 +165,14 @@ const siteFaults: readonly SiteFault[] = [
   {
     name: 'a renamed database starts beside its predecessor',
     needs: ({ renames, versions }) => renames && versions[0] === 'good',
-    changes: [['components/manifests/claims/plan-handovers.ts', 'losers.get(claim) ?? []', '[]']],
+    changes: [['components/manifests/plan/order-writers.ts', 'losers.get(claim) ?? []', '[]']],
   },
   {
     name: 'one refused object keeps an undo from deleting a policy',
     needs: ({ hazard, versions }) => hazard === 'definition' && versions.length === 1,
     changes: [
       [
-        'components/manifests/manifests-keeper.ts',
+        'components/manifests/apply/manifests-keeper.ts',
         "if (mode === 'restored') return !(lacksIngress",
         'if (false) return !(lacksIngress',
       ],
@@ -183,11 +183,11 @@ const siteFaults: readonly SiteFault[] = [
     needs: ({ hazard, versions }) => hazard === 'definition' && versions.length === 1,
     changes: [
       [
-        'components/manifests/manifests-keeper.ts',
+        'components/manifests/apply/manifests-keeper.ts',
         "if (mode === 'restored') return !(lacksIngress",
         'if (false) return !(lacksIngress',
       ],
-      ['components/manifests/trial/judge-undo.ts', 'findings.slice(0, maxNamed)', 'findings.slice(0, 0)'],
+      ['components/manifests/rollback/judge-undo.ts', 'findings.slice(0, maxNamed)', 'findings.slice(0, 0)'],
     ],
   },
   {

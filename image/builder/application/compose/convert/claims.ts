@@ -1,5 +1,5 @@
 /** Makes the claims of a project, and finds the pods that their claims tie to one machine. Pure. */
-import { keepAnnotation } from '../../../../../runtime/components/manifests/kept-fields.ts';
+import { keepAnnotation } from '../../../../../runtime/components/manifests/plan/kept-fields.ts';
 import { objectName } from '../../../../../runtime/kubernetes/api/compose-names.ts';
 import { growAnnotation } from '../../../../../runtime/kubernetes/api/objects/class-marks.ts';
 import { enforceAnnotation } from '../../../../../runtime/kubernetes/controllers/volumes/local-state.ts';

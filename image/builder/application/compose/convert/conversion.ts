@@ -1,5 +1,5 @@
 /** The input that all steps of a conversion share, and the findings that they collect. Pure. */
-import type { ParsedManifest } from '../../../../../runtime/components/manifests/parse/parse-manifests.ts';
+import type { ParsedManifest } from '../../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import { BuildError } from '../../../../base/build-error.ts';
 import type { ComposeService, KeyPath, LoadedProject } from '../load/model.ts';
 

@@ -1,12 +1,12 @@
 /**
  * Orders the services that run once, and those that wait for them. The cluster does this for the hooks of
- * charts already, so they become the hooks of one release. Pure.
+ * charts already, so they become the hooks of one Helm release. Pure.
  */
 import {
-  composeRelease,
+  composeHelmRelease,
+  helmReleaseAnnotation,
   hookAnnotation,
-  releaseAnnotation,
-} from '../../../../../runtime/components/manifests/hooks/annotations.ts';
+} from '../../../../../runtime/components/manifests/objects/annotations.ts';
 import { sharingAnnotation } from '../../../../../runtime/kubernetes/controllers/writers/one-writer.ts';
 import type { Conversion } from './conversion.ts';
 import { dependenciesOf, type PodGroup, servicesNeededBy } from './pod-groups.ts';
@@ -43,7 +43,7 @@ export function orderOneTime(
     positions.set(group, position);
     return position;
   };
-  const release = { [releaseAnnotation]: `${conversion.site.namespace}/${composeRelease}` };
+  const release = { [helmReleaseAnnotation]: `${conversion.site.namespace}/${composeHelmRelease}` };
   return (group) => {
     const { depth, stage } = positionOf(group);
     if (!group.runsOnce) return stage === 1 ? release : {};

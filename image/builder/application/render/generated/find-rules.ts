@@ -5,14 +5,14 @@
 import {
   hasKey,
   isSignedBy,
-} from '../../../../../runtime/components/manifests/generated/certificate-facts.ts';
-import { pointerOf } from '../../../../../runtime/components/manifests/generated/declarations.ts';
+} from '../../../../../runtime/components/manifests/apply/generated/certificate-facts.ts';
+import { pointerOf } from '../../../../../runtime/components/manifests/apply/generated/declarations.ts';
 import {
   decode,
   filters,
   formatReference,
   toUnicode,
-} from '../../../../../runtime/components/manifests/generated/text.ts';
+} from '../../../../../runtime/components/manifests/apply/generated/text.ts';
 import { isCertificate, type ValueRule } from '../../../../../runtime/config/secrets-schema.ts';
 import { base64Pattern, pemPattern, type Recognized, recognizeValue } from './recognize-value.ts';
 import { type Samples, type VaryingField, varies } from './varying-fields.ts';

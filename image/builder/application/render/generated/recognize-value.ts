@@ -5,8 +5,8 @@
 // If `toLegacyObject` is the first to load this module, Node 26 leaves it without `createSecureContext`.
 import 'node:tls';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { hostsOf } from '../../../../../runtime/components/manifests/generated/certificate-facts.ts';
-import { decode } from '../../../../../runtime/components/manifests/generated/text.ts';
+import { hostsOf } from '../../../../../runtime/components/manifests/apply/generated/certificate-facts.ts';
+import { decode } from '../../../../../runtime/components/manifests/apply/generated/text.ts';
 import type { ValueRule } from '../../../../../runtime/config/secrets-schema.ts';
 import { type Samples, varies } from './varying-fields.ts';
 

@@ -1,6 +1,10 @@
 /** Turns the renderings of a chart that generates values into objects that every build repeats. */
-import { withField, withoutStringData } from '../../../../../runtime/components/manifests/edit-object.ts';
-import { withRules } from '../../../../../runtime/components/manifests/generated/declarations.ts';
+
+import { withRules } from '../../../../../runtime/components/manifests/apply/generated/declarations.ts';
+import {
+  withField,
+  withoutStringData,
+} from '../../../../../runtime/components/manifests/objects/edit-object.ts';
 import type { RecipeSecret } from '../../../../../runtime/config/secrets-schema.ts';
 import { BuildError } from '../../../../base/build-error.ts';
 import type { RecipeChart } from '../../../recipe/charts-schema.ts';

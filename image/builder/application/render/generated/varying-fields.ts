@@ -1,14 +1,15 @@
 /** Finds the fields in which several renderings of a chart differ. Pure. */
+
+import { decode, fromUnicode } from '../../../../../runtime/components/manifests/apply/generated/text.ts';
 import {
   isSecret,
   type Path,
   withoutStringData,
-} from '../../../../../runtime/components/manifests/edit-object.ts';
-import { decode, fromUnicode } from '../../../../../runtime/components/manifests/generated/text.ts';
+} from '../../../../../runtime/components/manifests/objects/edit-object.ts';
 import type {
   Manifest,
   ParsedManifest,
-} from '../../../../../runtime/components/manifests/parse/parse-manifests.ts';
+} from '../../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import { stringAt } from '../../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { varyingValues } from '../../differences.ts';
 

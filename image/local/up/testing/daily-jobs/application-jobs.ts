@@ -2,7 +2,10 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Test } from 'tap';
-import { manifestsFile, recipeOrigin } from '../../../../../runtime/components/manifests/manifest-list.ts';
+import {
+  manifestsFile,
+  recipeOrigin,
+} from '../../../../../runtime/components/manifests/read/manifest-list.ts';
 import { until } from '../../../../../runtime/testing/until.ts';
 import type { Shops } from './open-shops.ts';
 import { addTill, logOf, podsOf, untilApplied } from './till.ts';

@@ -2,12 +2,12 @@
 import { globSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Test } from 'tap';
-import { imageInventory } from '../../../../../runtime/components/manifests/inventory.ts';
+import { imageInventory } from '../../../../../runtime/components/manifests/apply/inventory.ts';
 import {
   trialRef,
   type Verdict,
   verdictsIn,
-} from '../../../../../runtime/components/manifests/trial/verdicts.ts';
+} from '../../../../../runtime/components/manifests/state/verdicts.ts';
 import { until } from '../../../../../runtime/testing/until.ts';
 import { openWorkstation } from '../workstation.ts';
 import { DatabaseClient } from './client.ts';

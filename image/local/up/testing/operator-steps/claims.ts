@@ -2,11 +2,14 @@
 
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { imageInventory, isAllApplied } from '../../../../../runtime/components/manifests/inventory.ts';
-import { manifestsFile, recipeOrigin } from '../../../../../runtime/components/manifests/manifest-list.ts';
+import { imageInventory, isAllApplied } from '../../../../../runtime/components/manifests/apply/inventory.ts';
+import {
+  manifestsFile,
+  recipeOrigin,
+} from '../../../../../runtime/components/manifests/read/manifest-list.ts';
+import { trialStateIn } from '../../../../../runtime/components/manifests/state/stored-trial.ts';
+import { trialRef } from '../../../../../runtime/components/manifests/state/verdicts.ts';
 import { rulesOf } from '../../../../../runtime/components/manifests/testing/releases.ts';
-import { trialStateIn } from '../../../../../runtime/components/manifests/trial/stored-trial.ts';
-import { trialRef } from '../../../../../runtime/components/manifests/trial/verdicts.ts';
 import type { ApiObject } from '../../../../../runtime/kubernetes/api/objects/object-bytes.ts';
 import { listAt, stringAt } from '../../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { claimsOf } from '../../../../../runtime/kubernetes/controllers/volumes/plan-protection.ts';

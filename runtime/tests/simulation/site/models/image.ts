@@ -1,5 +1,5 @@
 /** The files that a machine's system image and kernel give to its agent. */
-import { manifestsFile } from '../../../../components/manifests/manifest-list.ts';
+import { manifestsFile } from '../../../../components/manifests/read/manifest-list.ts';
 import {
   definitionOf,
   inChart,
