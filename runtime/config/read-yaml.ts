@@ -1,7 +1,7 @@
 /** Reads one YAML document that a person has written: a configuration, a recipe, or a manifest. Pure. */
 import { isMap, isScalar, type Scalar, visit } from 'yaml';
-import { parseYaml, repeatedKeys, type YamlOptions } from '../base/formats/yaml/parse-yaml.ts';
 import { messageOf } from '../base/message-of.ts';
+import { parseYaml, repeatedKeys, type YamlOptions } from '../base/yaml/parse-yaml.ts';
 import { decodeText } from './decode-text.ts';
 import { refuseText, refuseTraps, YamlFaultsError, type YamlSource } from './yaml-faults.ts';
 import {

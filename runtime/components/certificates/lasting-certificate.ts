@@ -1,4 +1,4 @@
-/** Signs the certificates of generated Secrets (../manifests/apply/generated), on the thread of `signing.ts`. */
+/** Signs the certificates of generated Secrets (../manifests/apply/generated) on `signing.ts`'s thread. */
 import { createPrivateKey, createPublicKey } from 'node:crypto';
 import { isIP } from 'node:net';
 import 'reflect-metadata';

@@ -3,7 +3,7 @@
  * warns of duplicates or refuses them. (sigs.k8s.io/yaml) Pure.
  */
 import { isCollection, visit } from 'yaml';
-import { parseYaml, repeatedKeys } from '../../../base/formats/yaml/parse-yaml.ts';
+import { parseYaml, repeatedKeys } from '../../../base/yaml/parse-yaml.ts';
 import { JsonBudget } from '../../api/objects/json-budget.ts';
 import { ApiError } from '../../api/status.ts';
 

@@ -31,7 +31,7 @@ export function readDocument(
   { text, linesBefore }: ManifestDocument,
   { name, isRendered = false, maxTokens = 2_000_000, warn = () => {} }: ReadOptions,
 ): ReadDocument {
-  // Messages about large JSON name only its first line, because the parser of YAML needs 100 times the memory.
+  // Messages about large JSON name only its first line, because the YAML parser needs 100 times the memory.
   if (text.length >= largeCharacters && isJson(text)) {
     const line = linesBefore + text.slice(0, text.search(/\S/)).split('\n').length;
     return { value: JSON.parse(text), lineOf: () => line };

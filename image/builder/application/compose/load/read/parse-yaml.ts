@@ -3,7 +3,7 @@
  * within the limits, because the parser's own expansion loses the lines. Pure.
  */
 import { isAlias, isMap, isScalar, type LineCounter, type ParsedNode, type Scalar, type YAMLMap } from 'yaml';
-import { parseYaml, type YamlSyntaxError } from '../../../../../../runtime/base/formats/yaml/parse-yaml.ts';
+import { parseYaml, type YamlSyntaxError } from '../../../../../../runtime/base/yaml/parse-yaml.ts';
 import { describeSyntaxError, findStructureTrap } from '../../../../../../runtime/config/yaml-traps.ts';
 import { type Count, maxDocuments, maxNesting } from '../limits.ts';
 import { listNode, mapNode, type Node, type Origin, originBelow, refuse, scalarNode } from '../tree.ts';
