@@ -135,7 +135,7 @@ t.test('a new Service gets no node port or host port of another namespace', asyn
   owners.update([['plant/scales', { spec: { type: 'NodePort', ports: [{ port: 80, nodePort: 30_900 }] } }]]);
   const spec = { containers: [{ name: 'a', ports: [{ containerPort: 80, hostPort: 502 }] }] };
   const pod = { metadata: { namespace: 'plant', name: 'modbus' }, spec };
-  owners.putHostPorts('pod', [pod]);
+  owners.putHostPorts('pod', [{ kind: 'Pod', apiVersion: 'v1', ...pod }]);
   const planIn = (namespace: string) =>
     plan(
       [30_900, 502, 503].map((port) => service(`p${port}`, { ports: [{ port }] }, {}, namespace)),

@@ -44,7 +44,7 @@ export function withRecord(volume: ApiObject, next: VolumeRecord): ApiObject {
   const values = (usable.length > 0 ? usable : record.copies).map(({ node }) => node);
   const expression = { key: 'kubernetes.io/hostname', operator: 'In', values };
   const annotations = {
-    ...objectAt(volume.metadata, 'annotations'),
+    ...volume.metadata.annotations,
     ...entryFor(replicationRecord, record),
   };
   return {

@@ -1,17 +1,19 @@
 /** Finds the volumes of CSI drivers that need a person. */
+
 import { type Problem, problemOf } from '../../base/problems/problem.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
+import { hasCondition } from '../../kubernetes/api/objects/object-state.ts';
 import { isSet, stringAt, stringsAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
-import { objectIndex } from '../../kubernetes/client/machinery/object-index.ts';
-import { keyOf, type ResourceName, resources } from '../../kubernetes/client/object-ref.ts';
+import { listerOf } from '../../kubernetes/client/machinery/object-index.ts';
+import type { Resource } from '../../kubernetes/client/object-ref.ts';
+import { keyOf, resources } from '../../kubernetes/client/object-ref.ts';
 import {
   attachmentName,
   type CsiObjects,
   type Demand,
   demandsOf,
   isAttached,
-  isNodeReady,
   uniqueNameOf,
 } from '../../kubernetes/controllers/csi/demands.ts';
 import { isOutOfService } from '../../kubernetes/controllers/pods/plan-pod-end.ts';
@@ -49,15 +51,13 @@ export async function readHeldDisks(client: Pick<ApiClient, 'list'>): Promise<re
 }
 
 async function readObjects(client: Pick<ApiClient, 'list'>): Promise<Seen> {
-  const read = async (of: ResourceName, isNeeded = true) => {
-    const index = objectIndex();
-    if (isNeeded) for (const one of (await client.list({ ...of, namespace: '' })).items) index.put(one);
-    return index;
-  };
+  const read = async <Type>(of: Resource<Type>, isNeeded = true) => ({
+    lister: listerOf<Type>(isNeeded ? (await client.list({ ...of, namespace: '' })).items : []),
+  });
   const nodes = await read(resources.nodes);
   return {
     nodes,
-    pods: await read(resources.pods, !nodes.lister.all().every(isNodeReady)),
+    pods: await read(resources.pods, !nodes.lister.all().every((node) => hasCondition(node, 'Ready'))),
     claims: await read(resources.persistentVolumeClaims),
     volumes: await read(resources.persistentVolumes),
     attachments: await read(resources.volumeAttachments),
@@ -82,10 +82,11 @@ function heldDisksOf(seen: Seen): readonly HeldDisk[] {
   const { nodes, attachments } = seen;
   return usesOf(seen).flatMap(({ name, node, volume }) => {
     const holder = nodes.lister.byKey(node);
-    if (holder === null || isNodeReady(holder) || allowsManyNodes(volume)) return [];
+    if (holder === null || hasCondition(holder, 'Ready') || allowsManyNodes(volume)) return [];
     if (attachments.lister.byKey(name) === null && !isExclusiveDisk(volume)) return [];
     const canTake = (other: ApiObject): boolean =>
-      isNodeReady(other) && reaches({ name: keyOf(other), labels: other.metadata.labels ?? {} }, volume);
+      hasCondition(other, 'Ready') &&
+      reaches({ name: keyOf(other), labels: other.metadata.labels ?? {} }, volume);
     const namespace = claimOf(volume)?.namespace ?? '';
     return { node, title: titleOf(volume), namespace, canMove: nodes.lister.all().some(canTake) };
   });

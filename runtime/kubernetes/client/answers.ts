@@ -43,6 +43,12 @@ export function isNamespaceTerminating(error: unknown): boolean {
   return causes.some(({ reason }) => reason === 'NamespaceTerminating');
 }
 
+/** For `catch`: a missing object gives null. */
+export function nullIfMissing(error: unknown): null {
+  if (error instanceof ApiError && error.reason === 'NotFound') return null;
+  throw error;
+}
+
 function textOf({ body }: HttpAnswer): string {
   if (typeof body === 'function') return '';
   return Buffer.concat([...body]).toString();

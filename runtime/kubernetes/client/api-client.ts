@@ -11,7 +11,7 @@ import type { UserInfo } from '../api/user.ts';
 import type { ApiServer } from '../apiserver/http/api-server.ts';
 import type { HttpAnswer } from '../apiserver/http/exchange.ts';
 import { localRequest } from '../apiserver/http/local-request.ts';
-import { errorOf, objectOf, readAnswer } from './answers.ts';
+import { errorOf, nullIfMissing, objectOf, readAnswer } from './answers.ts';
 import { countRequest } from './client-metrics.ts';
 import { type ObjectList, readList, type WatchEvent, watchFrames } from './lists.ts';
 import { type ObjectRef, pathOf, type Resource } from './object-ref.ts';
@@ -210,9 +210,4 @@ function deleteOptions({ uid, resourceVersion, propagation, graceSeconds }: Remo
     ...(propagation === undefined ? {} : { propagationPolicy: propagation }),
     ...(graceSeconds === undefined ? {} : { gracePeriodSeconds: graceSeconds }),
   };
-}
-
-function nullIfMissing(error: unknown): null {
-  if (error instanceof ApiError && error.reason === 'NotFound') return null;
-  throw error;
 }

@@ -1,7 +1,8 @@
 /** Reads and writes declared records (`base/records/record.ts`) in ConfigMaps, Secrets and annotations. */
+
 import { decodeOrNull, type Place, RecordError, type StoredRecord } from '../../base/records/record.ts';
-import type { ApiObject } from '../api/objects/object-bytes.ts';
-import { stringAt } from '../api/objects/read-path.ts';
+import type { ApiObject, ObjectLike } from '../api/objects/object-bytes.ts';
+import type { ConfigMap } from '../api/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from './api-client.ts';
 import type { ObjectRef } from './object-ref.ts';
 
@@ -64,10 +65,10 @@ export function writeIfUnchanged(
   return client.create(ref, { apiVersion: 'v1', kind: 'ConfigMap', metadata, data });
 }
 
-function textIn(object: ApiObject | null, place: Place): string | null {
+function textIn(object: ObjectLike<ConfigMap> | null, place: Place): string | null {
   const [, key] = partsOf(place);
-  if ('annotation' in place) return stringAt(object, 'metadata', 'annotations', key) || null;
-  const text = stringAt(object, 'data', key);
+  if ('annotation' in place) return object?.metadata.annotations?.[key] || null;
+  const text = object?.data?.[key] ?? '';
   if (text === '') return null;
   return 'secret' in place ? Buffer.from(text, 'base64').toString() : text;
 }

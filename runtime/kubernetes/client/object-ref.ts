@@ -1,5 +1,7 @@
 /** The names of resources, and the request paths of objects. Pure. */
+
 import type { ObjectMetadata } from '../api/objects/object-bytes.ts';
+import type { WithMetadata } from '../api/objects/object-state.ts';
 import type * as admissionregistration from '../api/schemas/generated/types/api-admissionregistration-v1.ts';
 import type * as apps from '../api/schemas/generated/types/api-apps-v1.ts';
 import type * as batch from '../api/schemas/generated/types/api-batch-v1.ts';
@@ -68,11 +70,7 @@ export function refIn<Type>(
 }
 
 /** The key of an object on a work queue: `NAMESPACE/NAME`, or `NAME`. */
-export function keyOf({
-  metadata: { namespace = '', name = '' },
-}: {
-  readonly metadata: ObjectMetadata;
-}): string {
+export function keyOf({ metadata: { namespace = '', name = '' } = {} }: NonNullable<WithMetadata>): string {
   return namespace === '' ? name : `${namespace}/${name}`;
 }
 

@@ -2,8 +2,8 @@
  * Finds endpoints on lost machines (those that the cluster can no longer reach), without waiting for a
  * controller to update the EndpointSlices. Pure.
  */
-import type { ApiObject } from '../api/objects/object-bytes.ts';
-import { listAt, stringAt } from '../api/objects/read-path.ts';
+import type { ObjectLike } from '../api/objects/object-bytes.ts';
+import type { Node } from '../api/schemas/generated/types/api-core-v1.ts';
 import { keyOf } from '../client/object-ref.ts';
 import { normalAddress } from './addresses.ts';
 import type { Members } from './members.ts';
@@ -20,7 +20,7 @@ export interface LostMachines {
 
 /** @param ownName the name of this node, which never counts as lost */
 export function lostMachines(
-  nodes: readonly ApiObject[],
+  nodes: readonly ObjectLike<Node>[],
   ownName: string,
   members: Pick<Members, 'isOnline'>,
 ): LostMachines {
@@ -28,8 +28,8 @@ export function lostMachines(
   const names = new Set(lost.map(keyOf));
   const addresses = new Set(
     lost
-      .flatMap((node) => listAt(node, 'status', 'addresses'))
-      .map((entry) => normalAddress(stringAt(entry, 'address'))?.text ?? ''),
+      .flatMap((node) => node.status?.addresses ?? [])
+      .map((entry) => normalAddress(entry.address)?.text ?? ''),
   );
   return {
     isLost: (nodeName, address) => (nodeName === '' ? addresses.has(address) : names.has(nodeName)),

@@ -6,10 +6,11 @@
  * machine's kernel refuses it at once, even if all its programs are busy. So a probe also tests the path that
  * connections to pods take.
  */
+
 import net from 'node:net';
 import { pause } from '../../base/clock.ts';
-import type { ApiObject } from '../api/objects/object-bytes.ts';
-import { stringsAt } from '../api/objects/read-path.ts';
+import type { ApiObject, ObjectLike } from '../api/objects/object-bytes.ts';
+import type { Node } from '../api/schemas/generated/types/api-core-v1.ts';
 import { keyOf, resources } from '../client/object-ref.ts';
 import type { NetworkContext } from './context.ts';
 import type { Members } from './members.ts';
@@ -138,9 +139,9 @@ function isInDoubt({ probes, agent }: Peer): boolean {
 const addresses = new WeakMap<ApiObject, string | null>();
 
 /** Returns the node's address in the pod network. */
-export function addressOf(node: ApiObject): string | null {
+export function addressOf(node: ObjectLike<Node>): string | null {
   if (!addresses.has(node))
-    addresses.set(node, rangesOfNode(stringsAt(node, 'spec', 'podCIDRs'))[0]?.nodeAddress ?? null);
+    addresses.set(node, rangesOfNode(node.spec?.podCIDRs ?? [])[0]?.nodeAddress ?? null);
   return addresses.get(node) ?? null;
 }
 

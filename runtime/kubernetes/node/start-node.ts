@@ -19,7 +19,6 @@ import { listedProblems } from '../../base/problems/sentences.ts';
 import { within } from '../../base/within.ts';
 import { type DeviceDefinition, deviceLabel, deviceNamespace } from '../../config/devices-schema.ts';
 import type { Registry } from '../../config/registries-schema.ts';
-import type { Pod } from '../api/schemas/generated/types/api-core-v1.ts';
 import type { ApiServer } from '../apiserver/http/api-server.ts';
 import { resources } from '../client/object-ref.ts';
 import type { CountedResources } from '../controllers/nodes/node-object.ts';
@@ -343,7 +342,7 @@ async function start(
     kubeletDirectory: paths.kubelet,
     checkpointFile: path.join(path.dirname(paths.pods), 'devices.json'),
     bootId: own.bootId,
-    pods: () => objects.forPods.pods.lister.all() as unknown as readonly Pod[],
+    pods: () => objects.forPods.pods.lister.all(),
     onChange: options.onChange,
     named,
     log,

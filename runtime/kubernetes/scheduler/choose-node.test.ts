@@ -1,7 +1,7 @@
 import t from 'tap';
 import { empty } from '../../testing/empty.ts';
 import type { ApiObject } from '../api/objects/object-bytes.ts';
-import { objectIndex } from '../client/machinery/object-index.ts';
+import { listerOf } from '../client/machinery/object-index.ts';
 import { chooseNode } from './choose-node.ts';
 import { clusterState } from './cluster/cluster-state.ts';
 import { podFacts } from './cluster/pod-facts.ts';
@@ -338,7 +338,7 @@ t.test('chooseNode prefers nodes by affinity, taints, free resources, spreading 
 });
 
 t.test('clusterState forgets the pods that are removed', async (t) => {
-  const lister = objectIndex().lister;
+  const lister = listerOf<never>([]);
   const state = clusterState({
     services: lister,
     namespaces: lister,

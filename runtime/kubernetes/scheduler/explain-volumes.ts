@@ -1,6 +1,5 @@
 /** Tells users that a volume ties their pod to one machine. Pure. */
 
-import { stringAt } from '../api/objects/read-path.ts';
 import type { EventText } from '../client/machinery/record-events.ts';
 import { allowsManyNodes } from '../controllers/volumes/external-volumes.ts';
 import { localProvisioner } from '../controllers/volumes/local-class.ts';
@@ -16,11 +15,11 @@ import type { Snapshot } from './cluster/snapshot.ts';
 export function explainVolumes({ namespace, claims }: PodFacts, cluster: Snapshot): readonly EventText[] {
   return claims.flatMap((name): EventText[] => {
     const claim = cluster.claim(namespace, name);
-    const provisioner = claim && stringAt(cluster.classOf(claim), 'provisioner');
+    const provisioner = claim && (cluster.classOf(claim)?.provisioner ?? '');
     if (provisioner === replicatedProvisioner && allowsManyNodes(claim))
       return explainSharing(name, cluster.nodesOfClaim(namespace, name));
     if (provisioner !== localProvisioner) return [];
-    const volume = cluster.volume(stringAt(claim, 'spec', 'volumeName'));
+    const volume = cluster.volume(claim?.spec?.volumeName ?? '');
     if (volume !== null && isLost(volume))
       return [{ type: 'Warning', reason: 'ClaimLost', message: explainLoss(volume) }];
     const [node] = volume === null ? cluster.nodesOfClaim(namespace, name) : [nodeOfVolume(volume)];

@@ -1,8 +1,10 @@
 /** Applies the changes of pods and nodes to the cluster state and to the queue of waiting pods. */
+
 import { isDeepStrictEqual } from 'node:util';
-import type { ApiObject } from '../api/objects/object-bytes.ts';
-import { isSet, listAt, numberAt, stringAt } from '../api/objects/read-path.ts';
+import type { ApiObject, ObjectLike } from '../api/objects/object-bytes.ts';
+import type { Pod } from '../api/schemas/generated/types/api-core-v1.ts';
 import type { Change, Informer } from '../client/machinery/informer.ts';
+import { hasEnded } from '../client/machinery/pod-state.ts';
 import { keyOf } from '../client/object-ref.ts';
 import type { ClusterState } from './cluster/cluster-state.ts';
 import { podFacts } from './cluster/pod-facts.ts';
@@ -11,7 +13,7 @@ import type { Profile } from './profiles/read-profiles.ts';
 import type { SchedulingQueue } from './scheduling-queue.ts';
 
 export interface Followed {
-  readonly pods: Informer;
+  readonly pods: Informer<Pod>;
   readonly nodes: Informer;
   readonly state: ClusterState;
   readonly queue: SchedulingQueue;
@@ -23,7 +25,7 @@ export interface Followed {
    */
   readonly assumed: Set<string>;
   /** Called before a waiting pod is put on the queue. */
-  readonly onWaiting: (pod: ApiObject) => void;
+  readonly onWaiting: (pod: ObjectLike<Pod>) => void;
   /** Called with the UID of a pod that no longer waits for a node. */
   readonly onGone: (uid: string) => void;
 }
@@ -40,17 +42,17 @@ export function followCluster(followed: Followed): void {
 /** Tries all pods without a node again. Call this when the profiles have changed. */
 export function retryWaiting(followed: Followed): void {
   for (const pod of followed.pods.lister.all())
-    if (stringAt(pod, 'spec', 'nodeName') === '') followPod(followed, { old: null, next: pod });
+    if (!pod.spec?.nodeName) followPod(followed, { old: null, next: pod });
 }
 
 function followPod(
   { state, queue, profiles, assumed, onWaiting, onGone }: Followed,
-  { old, next }: Change,
+  { old, next }: Change<Pod>,
 ): void {
   const pod = next ?? old;
   if (pod === null) return;
   const { uid = '' } = pod.metadata;
-  const nodeName = stringAt(pod, 'spec', 'nodeName');
+  const nodeName = pod.spec?.nodeName ?? '';
   if (next === null || hasEnded(next)) {
     assumed.delete(uid);
     queue.remove(keyOf(pod));
@@ -73,24 +75,20 @@ function followPod(
     onGone(uid);
   } else if (old === null || !isDeepStrictEqual(requirementsOf(old), requirementsOf(next))) {
     onWaiting(next);
-    queue.add(keyOf(next), numberAt(next, 'spec', 'priority'));
+    queue.add(keyOf(next), next.spec?.priority ?? 0);
   }
-}
-
-function hasEnded(pod: ApiObject): boolean {
-  return ['Succeeded', 'Failed'].includes(stringAt(pod, 'status', 'phase'));
 }
 
 /**
  * Returns the profile to use for scheduling the pod. Null if the pod needs no node, belongs to another
  * scheduler, or still has scheduling gates.
  */
-export function profileFor(profiles: FollowedProfiles, pod: ApiObject): Profile | null {
+export function profileFor(profiles: FollowedProfiles, pod: ObjectLike<Pod>): Profile | null {
   const isWaiting =
-    stringAt(pod, 'spec', 'nodeName') === '' &&
-    !isSet(pod.metadata, 'deletionTimestamp') &&
-    listAt(pod, 'spec', 'schedulingGates').length === 0;
-  return isWaiting ? profiles.named(stringAt(pod, 'spec', 'schedulerName')) : null;
+    !pod.spec?.nodeName &&
+    pod.metadata.deletionTimestamp === undefined &&
+    (pod.spec?.schedulingGates ?? []).length === 0;
+  return isWaiting ? profiles.named(pod.spec?.schedulerName ?? '') : null;
 }
 
 /**

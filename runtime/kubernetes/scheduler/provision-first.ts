@@ -4,7 +4,6 @@
  */
 import { type Clock, pause } from '../../base/clock.ts';
 import type { ApiObject } from '../api/objects/object-bytes.ts';
-import { stringAt } from '../api/objects/read-path.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import type { Informer } from '../client/machinery/informer.ts';
 import { resources } from '../client/object-ref.ts';
@@ -35,8 +34,8 @@ const maxMilliseconds = 600_000;
 export function claimsToProvision({ namespace, claims }: PodFacts, cluster: Snapshot): readonly ApiObject[] {
   return [...new Set(claims)]
     .flatMap((name) => cluster.claim(namespace, name) ?? [])
-    .filter((claim) => stringAt(claim, 'spec', 'volumeName') === '' && waitsForPod(cluster.classOf(claim)))
-    .filter((claim) => isExternal(stringAt(cluster.classOf(claim), 'provisioner')));
+    .filter((claim) => !claim.spec?.volumeName && waitsForPod(cluster.classOf(claim)))
+    .filter((claim) => isExternal(cluster.classOf(claim)?.provisioner ?? ''));
 }
 
 /** Resolves when all claims have volumes that the node reaches. Otherwise rejects with the reason. */
@@ -76,7 +75,7 @@ function isProvided({ metadata }: ApiObject, nodeName: string, cluster: Snapshot
   const [claim, node] = [cluster.claim(namespace, name), cluster.node(nodeName)];
   if (node === null) throw new Error(`node "${nodeName}" was deleted`);
   if (claim?.metadata.uid !== uid) throw new Error(`PVC "${name}" was deleted`);
-  const volume = cluster.volume(stringAt(claim, 'spec', 'volumeName'));
+  const volume = cluster.volume(claim?.spec?.volumeName ?? '');
   if (volume === null && selectedNodeOf(claim) !== nodeName)
     throw new Error(`provisioning failed for PVC "${name}"`);
   if (volume !== null && !reaches(node.facts, volume))

@@ -5,8 +5,8 @@
 
 import { messageOf } from '../../base/message-of.ts';
 import type { SchedulerSettings } from '../../config/scheduler-schema.ts';
-import type { ApiObject } from '../api/objects/object-bytes.ts';
-import { stringAt } from '../api/objects/read-path.ts';
+import type { ApiObject, ObjectLike } from '../api/objects/object-bytes.ts';
+import type { Pod } from '../api/schemas/generated/types/api-core-v1.ts';
 import { groups, type UserInfo } from '../api/user.ts';
 import type { ApiServer } from '../apiserver/http/api-server.ts';
 import { type ApiClient, apiClient } from '../client/api-client.ts';
@@ -52,8 +52,8 @@ export function runScheduler(
   const client = apiClient({ server, user: schedulerUser, userAgent: 'kube-scheduler' });
   const recorders = new Map<string, RecordEvent>();
   /** Events name the profile of the pod as their source. */
-  const recorderFor = (pod: ApiObject): RecordEvent => {
-    const component = stringAt(pod, 'spec', 'schedulerName');
+  const recorderFor = (pod: ObjectLike<Pod>): RecordEvent => {
+    const component = pod.spec?.schedulerName ?? '';
     const recorder = recorders.get(component) ?? eventRecorder({ client, component, log, clock });
     recorders.set(component, recorder);
     return recorder;
@@ -120,7 +120,7 @@ export function runScheduler(
     if (isMigration(pod) && !cleared.has(pod.metadata.uid ?? '')) return void clearClaims(key, pod);
     const [began, history] = [clock.now(), queue.historyOf(key)];
     const end = (result: AttemptResult): void => {
-      meter.attempted(stringAt(pod, 'spec', 'schedulerName'), result, secondsSince(began));
+      meter.attempted(pod.spec?.schedulerName ?? '', result, secondsSince(began));
       if (result === 'scheduled' && history)
         meter.placed(history.failures + 1, secondsSince(history.addedAtMilliseconds));
     };
@@ -174,7 +174,7 @@ export function runScheduler(
       giveUp(pod);
     });
   };
-  const clearClaims = (key: string, pod: ApiObject): void => {
+  const clearClaims = (key: string, pod: ObjectLike<Pod>): void => {
     queue.retry(key, null);
     loop.write(key, async () => {
       const wait = await writerGateOf(context).makeWay(pod);
@@ -182,7 +182,7 @@ export function runScheduler(
       else await reports.report(pod, wait, []);
     });
   };
-  const giveUp = (pod: ApiObject): void => {
+  const giveUp = (pod: ObjectLike<Pod>): void => {
     const { uid = '' } = pod.metadata;
     // If the pod is no longer assumed, the informer has shown its node or its deletion meanwhile.
     if (!assumed.delete(uid)) return;
@@ -191,7 +191,7 @@ export function runScheduler(
     queue.retry(keyOf(pod), null);
   };
   const assign = async (
-    pod: ApiObject,
+    pod: ObjectLike<Pod>,
     nodeName: string,
     notes: readonly EventText[],
     end: (result: AttemptResult) => void,
@@ -220,7 +220,7 @@ export function runScheduler(
     onWaiting: (pod) => {
       // If the status names a node, a scheduler has already made room for the pod there. That scheduler may
       // have run on the previous leader.
-      const nodeName = stringAt(pod, 'status', 'nominatedNodeName');
+      const nodeName = pod.status?.nominatedNodeName ?? '';
       if (nodeName !== '') nominations.put(podFacts(pod), nodeName);
     },
     onGone: (uid) => {

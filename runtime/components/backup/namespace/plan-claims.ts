@@ -1,11 +1,12 @@
 /** Decides what the restore of a namespace does with each claim. Pure. */
+
 import type { Manifest, SavedVolume } from '../../../cluster/backup/manifest.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { annotationOf } from '../../../kubernetes/api/objects/object-state.ts';
 import { objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { cloneSourceOf } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
 import { claimSpecOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
 import { localClass } from '../../../kubernetes/controllers/volumes/local-class.ts';
-import { annotationOf } from '../../../kubernetes/controllers/volumes/local-state.ts';
 import {
   reboundAnnotation,
   replacementIdOf,
@@ -101,7 +102,7 @@ export function newClaim(step: ClaimStep, classes: readonly ApiObject[], id: str
   const requested = resources?.requests?.storage ?? '0';
   if (step.action === 'foreign' || step.action === 'empty') {
     const { metadata, spec } = unboundClaim(plain, id, {}, { storageClassName, size: requested });
-    const { [reboundAnnotation]: _, ...annotations } = objectAt(metadata, 'annotations');
+    const { [reboundAnnotation]: _, ...annotations } = metadata.annotations ?? {};
     const keepsSpec = step.action === 'foreign' || volumeNameOf(plain) === '';
     return { ...plain, metadata: { ...plain.metadata, annotations }, spec: keepsSpec ? plain.spec : spec };
   }

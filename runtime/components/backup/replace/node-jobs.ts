@@ -7,7 +7,7 @@ import { makeDirectoryDurably } from '../../../base/files/durable.ts';
 import { randomUUID } from '../../../base/host/random.ts';
 import type { SavedVolume } from '../../../cluster/backup/manifest.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { annotationOf } from '../../../kubernetes/controllers/volumes/local-state.ts';
+import { annotationOf } from '../../../kubernetes/api/objects/object-state.ts';
 import { cri } from '../../../kubernetes/node/engine/cri-messages.ts';
 import { podUidLabel } from '../../../kubernetes/node/pods/labels.ts';
 import { makeRoom, trashBytes } from '../../../kubernetes/node/volumes/empty-trash.ts';

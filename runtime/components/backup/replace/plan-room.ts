@@ -3,8 +3,9 @@
 import { megabytes } from '../../../cluster/backup/manifest.ts';
 import { growsByItself } from '../../../kubernetes/api/objects/class-marks.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { annotationOf } from '../../../kubernetes/api/objects/object-state.ts';
 import { bytesOf, claimSpecOf, volumeSpecOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
-import { annotationOf, limitAnnotation } from '../../../kubernetes/controllers/volumes/local-state.ts';
+import { limitAnnotation } from '../../../kubernetes/controllers/volumes/local-state.ts';
 import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import type { DiskRoom } from '../calls.ts';
 import type { Content } from '../restore/plan-size.ts';

@@ -1,6 +1,7 @@
 /** The objects of a replacement: the temporary claim, and the one write that switches the volumes. Pure. */
 
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { annotationOf } from '../../../kubernetes/api/objects/object-state.ts';
 import { isSet, objectAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { keyOf } from '../../../kubernetes/client/object-ref.ts';
 import {
@@ -10,7 +11,6 @@ import {
 } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
 import { bytesOf, claimSpecOf, volumeSpecOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
 import {
-  annotationOf,
   dataAnnotation,
   enforceAnnotation,
   withAnnotations,

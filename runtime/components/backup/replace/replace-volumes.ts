@@ -7,10 +7,10 @@ import { pause } from '../../../base/clock.ts';
 import { claimKey } from '../../../cluster/backup/manifest.ts';
 import type { Repository } from '../../../cluster/backup/repository.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { annotationOf } from '../../../kubernetes/api/objects/object-state.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { keyOf, resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform } from '../../../kubernetes/client/writes.ts';
-import { annotationOf } from '../../../kubernetes/controllers/volumes/local-state.ts';
 import {
   replacementAnnotation,
   replacementIdOf,

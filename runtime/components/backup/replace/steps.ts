@@ -2,12 +2,12 @@
 
 import { claimKey, type SavedVolume } from '../../../cluster/backup/manifest.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { annotationOf } from '../../../kubernetes/api/objects/object-state.ts';
 import { isSet, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { keyOf, refIn, resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform, removalOf } from '../../../kubernetes/client/writes.ts';
 import { leftoverMark, overrunAnnotation } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
 import { claimOf, reaches } from '../../../kubernetes/controllers/volumes/find-volume.ts';
-import { annotationOf } from '../../../kubernetes/controllers/volumes/local-state.ts';
 import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import {
   isSwitching,

@@ -4,11 +4,11 @@ import { backoff } from '../../../base/backoff.ts';
 import { pause } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { annotationOf } from '../../../kubernetes/api/objects/object-state.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { keyOf, refIn, resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform } from '../../../kubernetes/client/writes.ts';
-import { annotationOf } from '../../../kubernetes/controllers/volumes/local-state.ts';
 import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import {
   awaitedNodesAnnotation,

@@ -2,9 +2,9 @@
 
 import { askHelper } from '../../../base/helper.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { annotationOf } from '../../../kubernetes/api/objects/object-state.ts';
 import { listAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
-import { annotationOf } from '../../../kubernetes/controllers/volumes/local-state.ts';
 import { claimsOf } from '../../../kubernetes/controllers/volumes/plan-protection.ts';
 import { reboundAnnotation } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
 import { annotate, volumeRefOf } from '../claims.ts';

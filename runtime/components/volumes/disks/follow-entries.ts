@@ -2,17 +2,14 @@
 
 import { existsSync } from '../../../base/host/files.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { annotationOf } from '../../../kubernetes/api/objects/object-state.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { hasEnded } from '../../../kubernetes/client/machinery/pod-state.ts';
 import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform } from '../../../kubernetes/client/writes.ts';
 import { isDriverDisk } from '../../../kubernetes/controllers/csi/demands.ts';
 import { claimOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
-import {
-  annotationOf,
-  isLost,
-  withAnnotations,
-} from '../../../kubernetes/controllers/volumes/local-state.ts';
+import { isLost, withAnnotations } from '../../../kubernetes/controllers/volumes/local-state.ts';
 import { claimsOf } from '../../../kubernetes/controllers/volumes/plan-protection.ts';
 import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import { linkVolumeData } from '../../../kubernetes/node/volumes/volume-data.ts';

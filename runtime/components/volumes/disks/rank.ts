@@ -3,9 +3,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import { defineRecord } from '../../../base/records/record.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { annotationOf } from '../../../kubernetes/api/objects/object-state.ts';
 import { decodeFromOrNull, entryFor } from '../../../kubernetes/client/object-records.ts';
 import { claimOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
-import { annotationOf, withAnnotations } from '../../../kubernetes/controllers/volumes/local-state.ts';
+import { withAnnotations } from '../../../kubernetes/controllers/volumes/local-state.ts';
 import { rankSchema, type VolumeLabel } from '../../../kubernetes/node/volumes/volume-labels.ts';
 import { offeredAnnotation } from './volume-objects.ts';
 

@@ -3,7 +3,7 @@
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { objectAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { movedFromAnnotation } from '../../../kubernetes/api/objects/replication-annotation.ts';
-import type { ClaimReference } from '../../../kubernetes/controllers/volumes/find-volume.ts';
+import type { ObjectReference } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import {
   directoryFinalizer,
   localProvisioner,
@@ -89,7 +89,7 @@ export function withSpec(volume: ApiObject, changes: object): ApiObject {
 }
 
 export function referenceTo({ namespace, name }: { namespace: string; name: string }) {
-  return { kind: 'PersistentVolumeClaim', apiVersion: 'v1', namespace, name } satisfies ClaimReference;
+  return { kind: 'PersistentVolumeClaim', apiVersion: 'v1', namespace, name } satisfies ObjectReference;
 }
 
 function affinityTo(node: string) {

@@ -5,6 +5,7 @@
  * a known position, and objects are sent without parsing them.
  */
 
+import type { ObjectMeta } from '../schemas/generated/types/meta-v1.ts';
 import { parseJson, stringifyJson } from '../schemas/json-text.ts';
 import { endOfObject } from './nesting.ts';
 
@@ -38,8 +39,8 @@ export type Typed<Type> = Type & ApiObject;
  */
 export type ObjectLike<Type> = Partial<Omit<Type, 'kind' | 'apiVersion'>> & ApiObject;
 
-/** The fields of metav1.ObjectMeta that are needed here. */
-export interface ObjectMetadata {
+/** `ObjectMeta`, where the fields that identify an object are never explicitly `undefined`. */
+export interface ObjectMetadata extends Readonly<ObjectMeta> {
   readonly name?: string;
   readonly namespace?: string;
   readonly uid?: string;

@@ -7,7 +7,7 @@ const labels = { 'app.kubernetes.io/name': 'shop_1.0', empty: '' };
 const template = { metadata: { labels: { of: 'pods' } } };
 
 t.test('labelsTextOf finds the labels of usual objects, and knows if there are none', async (t) => {
-  const metadata = { name: 'a', namespace: 'd', generation: 3, creationTimestamp: null, labels };
+  const metadata = { name: 'a', namespace: 'd', generation: 3, creationTimestamp: null as never, labels };
   t.equal(labelsTextOf(encodeForStore({ ...head, metadata, spec: { template } })), JSON.stringify(labels));
   t.equal(labelsTextOf(new Uint8Array(encodeForStore({ ...head, metadata: { name: 'a' } }))), '{}');
 });

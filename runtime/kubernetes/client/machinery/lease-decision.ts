@@ -3,8 +3,8 @@
  * It measures with its own clock how long a lease has not changed, because the clocks of machines may differ.
  * (k8s.io/client-go/tools/leaderelection) Pure.
  */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { numberAt, stringAt } from '../../api/objects/read-path.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { Lease } from '../../api/schemas/generated/types/api-coordination-v1.ts';
 
 export interface LeaseHolding {
   readonly identity: string;
@@ -24,7 +24,7 @@ export type LeaseDecision =
  */
 export function decideLease(
   ref: { readonly namespace: string; readonly name: string },
-  lease: ApiObject | null,
+  lease: ObjectLike<Lease> | null,
   unchangedMilliseconds: number,
   holding: LeaseHolding,
 ): LeaseDecision {
@@ -34,14 +34,14 @@ export function decideLease(
     const head = { kind: 'Lease', apiVersion: 'coordination.k8s.io/v1', metadata: { name, namespace } };
     return { kind: 'create', object: marked({ ...head, spec }) };
   }
-  const holder = stringAt(lease, 'spec', 'holderIdentity');
-  const transitions = numberAt(lease, 'spec', 'leaseTransitions');
+  const holder = lease.spec?.holderIdentity ?? '';
+  const transitions = lease.spec?.leaseTransitions ?? 0;
   if (holder === holding.identity) {
-    const acquired = stringAt(lease, 'spec', 'acquireTime') || holding.now;
+    const acquired = lease.spec?.acquireTime || holding.now;
     const spec = specOf(holding, acquired, transitions);
     return { kind: 'update', object: marked({ ...lease, spec }) };
   }
-  const validMilliseconds = numberAt(lease, 'spec', 'leaseDurationSeconds') * 1000;
+  const validMilliseconds = (lease.spec?.leaseDurationSeconds ?? 0) * 1000;
   // A marked object only names the previous winner. Another holder was elected through the object itself.
   if (holder !== '' && !isMarked(lease) && unchangedMilliseconds <= validMilliseconds)
     return { kind: 'wait' };
@@ -54,17 +54,17 @@ const markAnnotation = 'trivet-decided-by';
 const byDatastoreMark = 'datastore';
 
 function isMarked({ metadata }: ApiObject): boolean {
-  return stringAt(metadata, 'annotations', markAnnotation) === byDatastoreMark;
+  return metadata.annotations?.[markAnnotation] === byDatastoreMark;
 }
 
 function marked(object: ApiObject): ApiObject {
-  const annotations = { ...(object.metadata.annotations as object), [markAnnotation]: byDatastoreMark };
+  const annotations = { ...object.metadata.annotations, [markAnnotation]: byDatastoreMark };
   return { ...object, metadata: { ...object.metadata, annotations } };
 }
 
 /** The lease without a holder, so that the next candidate does not have to wait. */
-export function releasedLease(lease: ApiObject, now: string): ApiObject {
-  const leaseTransitions = numberAt(lease, 'spec', 'leaseTransitions');
+export function releasedLease(lease: ObjectLike<Lease>, now: string): ApiObject {
+  const leaseTransitions = lease.spec?.leaseTransitions ?? 0;
   const spec = {
     holderIdentity: '',
     leaseDurationSeconds: 1,

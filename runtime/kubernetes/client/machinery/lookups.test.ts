@@ -10,7 +10,9 @@ import { controllerOf } from './ownership.ts';
 const selecting = selectorLookup(({ metadata }) => metadata.labels);
 
 function podOf(namespace: string, name: string, uid: string, labels: Record<string, string>): ApiObject {
-  const ownerReferences = uid ? [{ uid, controller: true }] : [];
+  const ownerReferences = uid
+    ? [{ apiVersion: 'apps/v1', kind: 'ReplicaSet', name: uid, uid, controller: true }]
+    : [];
   return { apiVersion: 'v1', kind: 'Pod', metadata: { namespace, name, uid: name, labels, ownerReferences } };
 }
 

@@ -1,7 +1,9 @@
 /** Finds objects by owner, labels or selector, without reading the other objects of their namespace. */
+
 import type { ApiObject, Typed } from '../../api/objects/object-bytes.ts';
+import { keyOf } from '../object-ref.ts';
 import type { Indexer, Lister } from './object-index.ts';
-import { controllerOf } from './ownership.ts';
+import { controllerOf, ownersFor } from './ownership.ts';
 
 type Labels = Readonly<Record<string, string>>;
 
@@ -23,6 +25,16 @@ export function controlledBy<Type>(
 /** The owner's objects, and those without a controller, which it may adopt. */
 export function claimableBy<Type>(lister: Lister<Type>, { metadata }: ApiObject): readonly Typed<Type>[] {
   return [...controlledBy(lister, metadata), ...controlledBy(lister, { namespace: metadata.namespace })];
+}
+
+/** Returns the `keysOf` for owned objects: the key of the controller, or of the owners that may adopt it. */
+export function ownerKeys(kind: string, owners: Lister): (object: ApiObject) => readonly string[] {
+  return (object) => {
+    const { namespace = '' } = object.metadata;
+    const owner = controllerOf(object);
+    if (owner === null) return ownersFor(object, owners.inNamespace(namespace)).map(keyOf);
+    return owner.kind === kind ? [keyOf({ metadata: { namespace, name: owner.name } })] : [];
+  };
 }
 
 /** Reads only the objects that have the rarest of the labels. */

@@ -27,6 +27,13 @@ export interface ObjectIndex {
   readonly remove: (key: string) => ApiObject | null;
 }
 
+/** Returns a lister of objects that never change. */
+export function listerOf<Type>(objects: readonly Typed<Type>[]): Lister<Type> {
+  const { lister, put } = objectIndex();
+  for (const object of objects) put(object);
+  return lister as Lister<Type>;
+}
+
 export function objectIndex(): ObjectIndex {
   const byKey = new Map<string, ApiObject>();
   const byNamespace = new Map<string, Map<string, ApiObject>>();

@@ -5,8 +5,8 @@
 
 import type { Clock } from '../../../base/clock.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { isSet } from '../../api/objects/read-path.ts';
 import { ApiError } from '../../api/status.ts';
+import { nullIfMissing } from '../answers.ts';
 import type { ApiClient } from '../api-client.ts';
 import type { Write } from '../writes.ts';
 import type { Informers } from './informers.ts';
@@ -94,15 +94,10 @@ function sendObject(client: ApiClient, write: Exclude<Write, { kind: 'remove' }>
 /** Whether the informer shows that the object is deleted, or is being deleted. */
 function isRemoved(object: ApiObject | null, uid: string | undefined): boolean {
   const isAnother = uid !== undefined && object?.metadata.uid !== uid;
-  return object === null || isAnother || isSet(object.metadata, 'deletionTimestamp');
+  return object === null || isAnother || object.metadata.deletionTimestamp !== undefined;
 }
 
 /** True if the write may or may not have taken effect, for example because the datastore has no quorum. */
 function isUncertain(error: unknown): boolean {
   return error instanceof ApiError && error.code >= 500;
-}
-
-function nullIfMissing(error: unknown): null {
-  if (error instanceof ApiError && error.reason === 'NotFound') return null;
-  throw error;
 }

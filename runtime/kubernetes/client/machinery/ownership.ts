@@ -3,8 +3,10 @@
  * without an owner is adopted. An owned object that no longer matches the selector is released.
  * (pkg/controller/controller_ref_manager.go) Pure.
  */
+
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
-import { isSet, listAt } from '../../api/objects/read-path.ts';
+import type { WithMetadata } from '../../api/objects/object-state.ts';
+import { isDeleted } from '../../api/objects/object-state.ts';
 import type { ReplicationController } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { LabelSelector, OwnerReference } from '../../api/schemas/generated/types/meta-v1.ts';
 import { isEmptySelector, selects } from '../../apiserver/kinds/meta/selection.ts';
@@ -12,9 +14,8 @@ import { type ResourceName, refIn } from '../object-ref.ts';
 import type { Write } from '../writes.ts';
 
 /** The owner that controls the object; null if none does. */
-export function controllerOf({ metadata }: ApiObject): OwnerReference | null {
-  const owners = listAt(metadata, 'ownerReferences') as readonly OwnerReference[];
-  return owners.find(({ controller }) => controller === true) ?? null;
+export function controllerOf({ metadata }: NonNullable<WithMetadata>): OwnerReference | null {
+  return metadata?.ownerReferences?.find(({ controller }) => controller === true) ?? null;
 }
 
 export function isControlledBy(object: ApiObject, { metadata }: ApiObject): boolean {
@@ -36,15 +37,15 @@ export interface Claims {
 /** @param candidates the objects of one resource in the owner's namespace */
 export function claimOwned(owner: ApiObject, of: ResourceName, candidates: readonly ApiObject[]): Claims {
   const matches = matcherOf(selectorOf(owner));
-  const isDeleted = isSet(owner.metadata, 'deletionTimestamp');
+
   const owned: ApiObject[] = [];
   const writes: Write[] = [];
   for (const object of candidates) {
     const controller = controllerOf(object);
     if (controller !== null && controller.uid !== owner.metadata.uid) continue;
-    if (controller !== null && (isDeleted || matches(object))) owned.push(object);
+    if (controller !== null && (isDeleted(owner) || matches(object))) owned.push(object);
     else if (controller !== null) writes.push(release(of, object, owner));
-    else if (isAdoptable(object) && !isDeleted && matches(object)) {
+    else if (!isDeleted(object) && !isDeleted(owner) && matches(object)) {
       owned.push(object);
       writes.push(adoption(of, object, owner));
     }
@@ -55,16 +56,12 @@ export function claimOwned(owner: ApiObject, of: ResourceName, candidates: reado
 /** Whether one of the candidates would be adopted. If so, first check that the owner still exists. */
 export function hasOrphans(owner: ApiObject, candidates: readonly ApiObject[]): boolean {
   const matches = matcherOf(selectorOf(owner));
-  return candidates.some((one) => controllerOf(one) === null && isAdoptable(one) && matches(one));
+  return candidates.some((one) => controllerOf(one) === null && !isDeleted(one) && matches(one));
 }
 
 /** The owners whose selector matches the labels of an object that has no owner. */
 export function ownersFor(object: ApiObject, owners: readonly ApiObject[]): readonly ApiObject[] {
   return owners.filter((owner) => matcherOf(selectorOf(owner))(object));
-}
-
-function isAdoptable({ metadata }: ApiObject): boolean {
-  return !isSet(metadata, 'deletionTimestamp');
 }
 
 function selectorOf(owner: ObjectLike<ReplicationController>): LabelSelector | undefined {

@@ -1,24 +1,28 @@
 /** Reads from a pod's status whether it runs, is ready and is available. (pkg/api/v1/pod/util.go) Pure. */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { isSet, listAt, stringAt } from '../../api/objects/read-path.ts';
-import type { PodCondition } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { Pod, PodCondition } from '../../api/schemas/generated/types/api-core-v1.ts';
 
 /** Whether all containers of the pod have ended for good. */
-export function hasEnded(pod: ApiObject): boolean {
-  return ['Succeeded', 'Failed'].includes(stringAt(pod, 'status', 'phase'));
+export function hasEnded(pod: ObjectLike<Pod>): boolean {
+  return ['Succeeded', 'Failed'].includes(pod.status?.phase ?? '');
 }
 
 /** Whether the pod counts as a replica: it has not ended, and is not being deleted. */
-export function isActive(pod: ApiObject): boolean {
-  return !hasEnded(pod) && !isSet(pod.metadata, 'deletionTimestamp');
+export function isActive(pod: ObjectLike<Pod>): boolean {
+  return !hasEnded(pod) && pod.metadata.deletionTimestamp === undefined;
 }
 
-export function isReady(pod: ApiObject): boolean {
+/** Returns '' until the pod is bound to a node. */
+export function nodeOf(pod: ObjectLike<Pod>): string {
+  return pod.spec?.nodeName ?? '';
+}
+
+export function isReady(pod: ObjectLike<Pod>): boolean {
   return readyCondition(pod)?.status === 'True';
 }
 
 /** When the pod became ready, in milliseconds since 1970; null if it is not ready. */
-export function readySinceMilliseconds(pod: ApiObject): number | null {
+export function readySinceMilliseconds(pod: ObjectLike<Pod>): number | null {
   const condition = readyCondition(pod);
   return condition?.status === 'True' ? Date.parse(condition.lastTransitionTime ?? '') || 0 : null;
 }
@@ -26,7 +30,7 @@ export function readySinceMilliseconds(pod: ApiObject): number | null {
 /**
  * When the pod stopped being ready, in milliseconds since 1970; null if it is ready, or the time is unknown.
  */
-export function notReadySinceMilliseconds(pod: ApiObject): number | null {
+export function notReadySinceMilliseconds(pod: ObjectLike<Pod>): number | null {
   const condition = readyCondition(pod);
   return condition?.status === 'False' ? Date.parse(condition.lastTransitionTime ?? '') || null : null;
 }
@@ -36,7 +40,7 @@ export function notReadySinceMilliseconds(pod: ApiObject): number | null {
  * available now; null if it is not ready.
  */
 export function availableInMilliseconds(
-  pod: ApiObject,
+  pod: ObjectLike<Pod>,
   minReadySeconds: number,
   nowMilliseconds: number,
 ): number | null {
@@ -46,7 +50,7 @@ export function availableInMilliseconds(
 
 /** Milliseconds until the next ready pod becomes available; null if none is waiting. */
 export function nextAvailableInMilliseconds(
-  pods: readonly ApiObject[],
+  pods: readonly ObjectLike<Pod>[],
   minReadySeconds: number,
   nowMilliseconds: number,
 ): number | null {
@@ -56,7 +60,6 @@ export function nextAvailableInMilliseconds(
   return delays.length === 0 ? null : Math.min(...delays);
 }
 
-function readyCondition(pod: ApiObject): PodCondition | undefined {
-  const conditions = listAt(pod, 'status', 'conditions') as readonly PodCondition[];
-  return conditions.find(({ type }) => type === 'Ready');
+function readyCondition(pod: ObjectLike<Pod>): PodCondition | undefined {
+  return pod.status?.conditions?.find(({ type }) => type === 'Ready');
 }

@@ -2,9 +2,11 @@
  * Finds type errors in the expressions of a ValidatingAdmissionPolicy, and writes them into the policy's
  * status. Each generation of a policy is checked once. (pkg/controller/validatingadmissionpolicystatus)
  */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { numberAt } from '../../api/objects/read-path.ts';
-import type { ExpressionWarning } from '../../api/schemas/generated/types/api-admissionregistration-v1.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type {
+  ExpressionWarning,
+  ValidatingAdmissionPolicy,
+} from '../../api/schemas/generated/types/api-admissionregistration-v1.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { runController } from '../../client/machinery/controller.ts';
 import { keyOf, refIn, resources } from '../../client/object-ref.ts';
@@ -56,6 +58,6 @@ export function runPolicyChecks(context: ControllerContext, check: CheckPolicy):
   );
 }
 
-function isChecked(policy: ApiObject): boolean {
-  return numberAt(policy, 'metadata', 'generation') <= numberAt(policy, 'status', 'observedGeneration');
+function isChecked(policy: ObjectLike<ValidatingAdmissionPolicy>): boolean {
+  return Number(policy.metadata.generation ?? 0) <= Number(policy.status?.observedGeneration ?? 0);
 }

@@ -92,7 +92,7 @@ t.test('planLocalService creates, updates and deletes only the APIServices that 
   t.match(planLocalService({ existing: null, wanted }), [{ kind: 'create', object: wanted }]);
   t.same(planLocalService({ existing: null, wanted: null }), []);
   t.same(planLocalService({ existing: wanted, wanted }), []);
-  const changed = { ...wanted, spec: { ...(wanted.spec as object), versionPriority: 1 } };
+  const changed: ApiObject = { ...wanted, spec: { ...(wanted.spec as object), versionPriority: 1 } };
   t.match(planLocalService({ existing: changed, wanted }), [
     { kind: 'update', object: { spec: wanted.spec } },
   ]);

@@ -3,14 +3,17 @@
  * and endpoints. If there is no problem, the caller sends a request to the server behind the APIService.
  * (k8s.io/kube-aggregator/pkg/controllers/status/remote) Pure.
  */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { isSet, listAt, numberAt, objectAt, stringAt, stringsAt } from '../../api/objects/read-path.ts';
+
+import type { ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { Service } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { EndpointSlice } from '../../api/schemas/generated/types/api-discovery-v1.ts';
+import type { APIService } from '../../api/schemas/generated/types/apiregistration-v1.ts';
 import { resources } from '../../client/object-ref.ts';
 import type { Write } from '../../client/writes.ts';
 
 export interface ObservedAvailability {
   /** null if the APIService was deleted, or if this server serves its group-version itself */
-  readonly apiService: ApiObject | null;
+  readonly apiService: ObjectLike<APIService> | null;
   readonly verdict: Verdict | null;
   /** As `metav1.Time`. */
   readonly now: string;
@@ -23,10 +26,10 @@ export interface Verdict {
 }
 
 export interface ObservedService {
-  readonly apiService: ApiObject;
+  readonly apiService: ObjectLike<APIService>;
   /** null if the service does not exist */
-  readonly service: ApiObject | null;
-  readonly slices: readonly ApiObject[];
+  readonly service: ObjectLike<Service> | null;
+  readonly slices: readonly ObjectLike<EndpointSlice>[];
 }
 
 export const passed: Verdict = { status: 'True', reason: 'Passed', message: 'all checks passed' };
@@ -40,15 +43,15 @@ export function decideAvailability({ apiService, service, slices }: ObservedServ
   const quoted = JSON.stringify(namespace);
   if (service === null) return failed('ServiceNotFound', `service/${name} in ${quoted} is not present`);
   // An ExternalName service has no endpoints in this cluster.
-  if (stringAt(service, 'spec', 'type') === 'ExternalName') return null;
-  const entry = listAt(service, 'spec', 'ports').find((one) => numberAt(one, 'port') === port);
+  if (service.spec?.type === 'ExternalName') return null;
+  const entry = service.spec?.ports?.find((one) => one.port === port);
   if (entry === undefined) {
     return failed('ServicePortError', `service/${name} in ${quoted} is not listening on port ${port}`);
   }
   if (slices.length === 0) {
     return failed('EndpointsNotFound', `cannot find endpoints for service/${name} in ${quoted}`);
   }
-  const portName = stringAt(entry, 'name');
+  const portName = entry.name ?? '';
   if (slices.some((slice) => hasAddress(slice, portName))) return null;
   const what = `endpoints for service/${name} in ${quoted} have no addresses with port name ${JSON.stringify(portName)}`;
   return failed('MissingEndpoints', what);
@@ -58,43 +61,43 @@ export function failed(reason: string, message: string): Verdict {
   return { status: 'False', reason, message };
 }
 
-export function serviceOf(apiService: ApiObject): {
+export function serviceOf(apiService: ObjectLike<APIService>): {
   readonly namespace: string;
   readonly name: string;
   readonly port: number;
 } {
-  const service = objectAt(apiService, 'spec', 'service');
+  const service = apiService.spec?.service;
   return {
-    namespace: stringAt(service, 'namespace'),
-    name: stringAt(service, 'name'),
-    port: numberAt(service, 'port') || 443,
+    namespace: service?.namespace ?? '',
+    name: service?.name ?? '',
+    port: service?.port || 443,
   };
 }
 
-export function isRemote(apiService: ApiObject): boolean {
-  return isSet(apiService, 'spec', 'service');
+export function isRemote(apiService: ObjectLike<APIService>): boolean {
+  return apiService.spec?.service !== undefined;
 }
 
-function hasAddress(slice: ApiObject, portName: string): boolean {
-  const hasPort = listAt(slice, 'ports').some((one) => stringAt(one, 'name') === portName);
-  const ready = listAt(slice, 'endpoints').filter((one) => objectAt(one, 'conditions').ready !== false);
-  return hasPort && ready.some((one) => stringsAt(one, 'addresses').length > 0);
+function hasAddress(slice: ObjectLike<EndpointSlice>, portName: string): boolean {
+  const hasPort = (slice.ports ?? []).some((one) => (one.name ?? '') === portName);
+  const ready = (slice.endpoints ?? []).filter((one) => one.conditions?.ready !== false);
+  return hasPort && ready.some((one) => (one.addresses ?? []).length > 0);
 }
 
 /** Writes the condition only if it has changed. `lastTransitionTime` changes only if the status does. */
 export function planAvailability({ apiService, verdict, now }: ObservedAvailability): readonly Write[] {
   if (apiService === null || verdict === null) return [];
-  const before = listAt(apiService, 'status', 'conditions');
-  const old = before.find((one) => stringAt(one, 'type') === 'Available');
+  const before = apiService.status?.conditions ?? [];
+  const old = before.find((one) => one.type === 'Available');
   const { status, reason, message } = verdict;
   const isUnchanged = (['status', 'reason', 'message'] as const).every(
-    (key) => stringAt(old, key) === verdict[key],
+    (key) => (old?.[key] ?? '') === verdict[key],
   );
   if (isUnchanged) return [];
-  const isSame = stringAt(old, 'status') === status;
-  const since = isSame ? stringAt(old, 'lastTransitionTime') || now : now;
+  const isSame = (old?.status ?? '') === status;
+  const since = isSame ? old?.lastTransitionTime || now : now;
   const condition = { type: 'Available', status, lastTransitionTime: since, reason, message };
   const conditions = [...before.filter((one) => one !== old), condition];
-  const object = { ...apiService, status: { ...objectAt(apiService, 'status'), conditions } };
+  const object = { ...apiService, status: { ...apiService.status, conditions } };
   return [{ kind: 'update', of: resources.apiServices, object, subresource: 'status' }];
 }

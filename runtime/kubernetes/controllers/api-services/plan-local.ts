@@ -3,16 +3,18 @@
  * CustomResourceDefinitions. APIServices that a user created are not changed.
  * (k8s.io/kube-aggregator/pkg/controllers/autoregister, pkg/controlplane/controller/crdregistration) Pure.
  */
+
 import { isDeepStrictEqual } from 'node:util';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { isSet, listAt, objectAt, stringAt } from '../../api/objects/read-path.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { CustomResourceDefinition } from '../../api/schemas/generated/types/apiextensions-v1.ts';
+import type { APIService } from '../../api/schemas/generated/types/apiregistration-v1.ts';
 import { customPriority, localPriority } from '../../apiserver/aggregation/local-priorities.ts';
 import { resources } from '../../client/object-ref.ts';
 import { removalOf, type Write } from '../../client/writes.ts';
 
 export interface ObservedLocal {
   /** null if it does not exist */
-  readonly existing: ApiObject | null;
+  readonly existing: ObjectLike<APIService> | null;
   /** null if this server does not serve the group-version */
   readonly wanted: ApiObject | null;
 }
@@ -30,7 +32,7 @@ interface GroupVersionName {
  */
 export function wantedLocalServices(
   builtIn: readonly GroupVersionName[],
-  definitions: readonly ApiObject[],
+  definitions: readonly ObjectLike<CustomResourceDefinition>[],
 ): ReadonlyMap<string, ApiObject> {
   const all = new Map<string, ApiObject>();
   const put = (
@@ -51,25 +53,25 @@ export function wantedLocalServices(
 }
 
 /** The names of the APIServices that exist because of a CustomResourceDefinition. */
-export function namesOfDefinition(definition: ApiObject): readonly string[] {
+export function namesOfDefinition(definition: ObjectLike<CustomResourceDefinition>): readonly string[] {
   return versionsOf(definition).map(({ group, version }) => `${version}.${group}`);
 }
 
 /** Returns the part of a definition that this file reads. Its schemas can need megabytes. */
-export function withoutSchemas(definition: ApiObject): ApiObject {
+export function withoutSchemas(definition: ObjectLike<CustomResourceDefinition>): ApiObject {
   const {
     kind,
     apiVersion,
     metadata: { annotations, ...metadata },
   } = definition;
   const versions = versionsOf(definition).map(({ version }) => ({ name: version, served: true }));
-  return { kind, apiVersion, metadata, spec: { group: stringAt(definition, 'spec', 'group'), versions } };
+  return { kind, apiVersion, metadata, spec: { group: definition.spec?.group ?? '', versions } };
 }
 
-function versionsOf(definition: ApiObject): readonly GroupVersionName[] {
-  const group = stringAt(definition, 'spec', 'group');
-  const served = listAt(definition, 'spec', 'versions').filter((one) => objectAt(one).served === true);
-  return served.map((one) => ({ group, version: stringAt(one, 'name') }));
+function versionsOf(definition: ObjectLike<CustomResourceDefinition>): readonly GroupVersionName[] {
+  const group = definition.spec?.group ?? '';
+  const served = (definition.spec?.versions ?? []).filter((one) => one.served);
+  return served.map((one) => ({ group, version: one.name }));
 }
 
 function localService(
@@ -89,14 +91,14 @@ function localService(
 export function planLocalService({ existing, wanted }: ObservedLocal): readonly Write[] {
   const of = resources.apiServices;
   if (existing === null) return wanted === null ? [] : [{ kind: 'create', of, object: wanted }];
-  if (stringAt(existing.metadata, 'labels', managedKey) === '') return [];
-  if (wanted === null) return isSet(existing, 'spec', 'service') ? [] : [removalOf(of, existing)];
+  if (!existing.metadata.labels?.[managedKey]) return [];
+  if (wanted === null) return existing.spec?.service !== undefined ? [] : [removalOf(of, existing)];
   if (isDeepStrictEqual(withoutEmpty(existing.spec), withoutEmpty(wanted.spec))) return [];
   return [{ kind: 'update', of, object: { ...existing, spec: wanted.spec } }];
 }
 
 function withoutEmpty(spec: unknown): object {
   return Object.fromEntries(
-    Object.entries(objectAt(spec)).filter(([, value]) => value !== '' && isSet(value)),
+    Object.entries(spec ?? {}).filter(([, value]) => value !== '' && value !== undefined),
   );
 }

@@ -6,7 +6,7 @@
 
 import { type Clock, realClock, timeOf } from '../../../base/clock.ts';
 import type { Log } from '../../../base/logging/log.ts';
-import { listAt, stringAt } from '../../api/objects/read-path.ts';
+import { hasCondition } from '../../api/objects/object-state.ts';
 import { groups, type UserInfo } from '../../api/user.ts';
 import type { ApiServer } from '../../apiserver/http/api-server.ts';
 import { type ApiClient, apiClient } from '../../client/api-client.ts';
@@ -48,10 +48,7 @@ export function reportUnreachable({ server, log, check, clock = realClock }: Rep
 async function report(client: ApiClient, name: string, check: CheckApiService, now: string): Promise<void> {
   const apiService = await client.find({ ...resources.apiServices, namespace: '', name });
   if (apiService === null || !isRemote(apiService)) return;
-  const isAvailable = listAt(apiService, 'status', 'conditions').some(
-    (one) => stringAt(one, 'type') === 'Available' && stringAt(one, 'status') === 'True',
-  );
-  const why = isAvailable ? await check(apiService) : null;
+  const why = hasCondition(apiService, 'Available') ? await check(apiService) : null;
   if (why === null) return;
   const verdict = failed('FailedDiscoveryCheck', why);
   for (const write of planAvailability({ apiService, verdict, now })) await perform(client, write);

@@ -5,7 +5,6 @@
 
 import { timeOf } from '../../../base/clock.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { stringAt } from '../../api/objects/read-path.ts';
 import { builtInGroupVersions } from '../../apiserver/resources/built-in.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
@@ -120,5 +119,5 @@ function verdictOf(failure: string | null) {
 }
 
 function serviceNameOf(slice: ApiObject): string {
-  return stringAt(slice.metadata, 'labels', 'kubernetes.io/service-name');
+  return slice.metadata.labels?.['kubernetes.io/service-name'] ?? '';
 }

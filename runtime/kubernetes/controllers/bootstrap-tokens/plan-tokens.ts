@@ -4,10 +4,11 @@
  * ConfigMap before it can trust the server. (pkg/controller/bootstrap; k8s.io/cluster-bootstrap/token/jws)
  * Pure.
  */
+
 import { createHmac } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { isSet, stringAt, textEntriesAt } from '../../api/objects/read-path.ts';
+import type { ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { ConfigMap, Secret } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { expiresIn } from '../../apiserver/authentication/bootstrap-token.ts';
 import { resources } from '../../client/object-ref.ts';
 import { removalOf, type Write } from '../../client/writes.ts';
@@ -16,11 +17,14 @@ export const tokenType = 'bootstrap.kubernetes.io/token';
 const signaturePrefix = 'jws-kubeconfig-';
 
 /** Milliseconds until the token expires, at least 0; null if it never does. */
-export function tokenExpiresIn(secret: ApiObject, nowMilliseconds: number): number | null {
+export function tokenExpiresIn(secret: ObjectLike<Secret>, nowMilliseconds: number): number | null {
   return expiresIn(textOf(secret, 'expiration'), nowMilliseconds);
 }
 
-export function planTokenRemoval(secret: ApiObject | null, nowMilliseconds: number): readonly Write[] {
+export function planTokenRemoval(
+  secret: ObjectLike<Secret> | null,
+  nowMilliseconds: number,
+): readonly Write[] {
   if (secret === null || tokenExpiresIn(secret, nowMilliseconds) !== 0) return [];
   return [removalOf(resources.secrets, secret)];
 }
@@ -30,13 +34,13 @@ export function planTokenRemoval(secret: ApiObject | null, nowMilliseconds: numb
  * nothing is signed
  */
 export function planSignatures(
-  clusterInfo: ApiObject | null,
-  secrets: readonly ApiObject[],
+  clusterInfo: ObjectLike<ConfigMap> | null,
+  secrets: readonly ObjectLike<Secret>[],
   nowMilliseconds: number,
 ): readonly Write[] {
-  const kubeconfig = stringAt(clusterInfo, 'data', 'kubeconfig');
+  const kubeconfig = clusterInfo?.data?.kubeconfig ?? '';
   if (clusterInfo === null || kubeconfig === '') return [];
-  const others = textEntriesAt(clusterInfo, 'data').filter(([key]) => !key.startsWith(signaturePrefix));
+  const others = Object.entries(clusterInfo.data ?? {}).filter(([key]) => !key.startsWith(signaturePrefix));
   const signatures = secrets
     .filter((secret) => signs(secret, nowMilliseconds))
     .map((secret): [string, string] => {
@@ -44,14 +48,14 @@ export function planSignatures(
       return [`${signaturePrefix}${id}`, detachedSignature(kubeconfig, id, textOf(secret, 'token-secret'))];
     });
   const data = Object.fromEntries([...others, ...signatures]);
-  if (isDeepStrictEqual(data, Object.fromEntries(textEntriesAt(clusterInfo, 'data')))) return [];
+  if (isDeepStrictEqual(data, clusterInfo.data)) return [];
   return [{ kind: 'update', of: resources.configMaps, object: { ...clusterInfo, data } }];
 }
 
-function signs(secret: ApiObject, nowMilliseconds: number): boolean {
+function signs(secret: ObjectLike<Secret>, nowMilliseconds: number): boolean {
   const id = textOf(secret, 'token-id');
   return (
-    !isSet(secret.metadata, 'deletionTimestamp') &&
+    secret.metadata.deletionTimestamp === undefined &&
     /^[a-z0-9]{6}$/.test(id) &&
     secret.metadata.name === `bootstrap-token-${id}` &&
     /^[a-z0-9]{16}$/.test(textOf(secret, 'token-secret')) &&
@@ -70,6 +74,6 @@ function detachedSignature(content: string, id: string, password: string): strin
   return `${header}..${signature}`;
 }
 
-function textOf(secret: ApiObject, key: string): string {
-  return Buffer.from(stringAt(secret, 'data', key), 'base64').toString();
+function textOf(secret: ObjectLike<Secret>, key: string): string {
+  return Buffer.from(secret.data?.[key] ?? '', 'base64').toString();
 }

@@ -10,7 +10,6 @@ import { type Clock, pause } from '../../../base/clock.ts';
 import { addressIn, keyAnnotation, readAddressRange } from '../../../base/cluster-network.ts';
 import type { Log } from '../../../base/logging/log.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { stringAt } from '../../api/objects/read-path.ts';
 import { type DefaultsStore, eachOf, installDefaults } from '../../apiserver/access/install-defaults.ts';
 import { systemPriorityClasses } from '../../apiserver/kinds/scheduling/system-priority-classes.ts';
 import type { ApiClient } from '../../client/api-client.ts';
@@ -190,7 +189,7 @@ async function installService({ client, kubernetesService }: BootstrapOptions): 
 async function podNetworkAddresses(client: ApiClient, name: string): Promise<readonly string[]> {
   const node = await client.find({ ...resources.nodes, namespace: '', name });
   const range = readAddressRange(node?.spec?.podCIDR ?? '');
-  const hasTunnel = stringAt(node, 'metadata', 'annotations', keyAnnotation) !== '';
+  const hasTunnel = Boolean(node?.metadata.annotations?.[keyAnnotation]);
   return range !== null && hasTunnel ? [addressIn(range.text, 1)] : [];
 }
 

@@ -4,8 +4,8 @@
  * annotation, the server adds it. The added annotation is `false` if somebody has changed the spec, and
  * `true` otherwise. (pkg/registry/flowcontrol/ensurer) Pure.
  */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { isSet, numberAt, objectAt, stringAt } from '../../api/objects/read-path.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { PriorityLevelConfiguration } from '../../api/schemas/generated/types/api-flowcontrol-v1.ts';
 import {
   mandatoryFlowSchemas,
   mandatoryPriorityLevels,
@@ -36,8 +36,8 @@ export function repairedDefault(
   existing: ApiObject,
 ): ApiObject | null {
   const updates = isMandatory || isKeptUpToDate(existing);
-  const annotations = { ...(existing.metadata.annotations as object), [autoUpdate]: String(updates) };
-  const isAnnotated = stringAt(existing.metadata, 'annotations', autoUpdate) === String(updates);
+  const annotations = { ...existing.metadata.annotations, [autoUpdate]: String(updates) };
+  const isAnnotated = (existing.metadata.annotations?.[autoUpdate] ?? '') === String(updates);
   const wanted = withUsersFields(object, existing);
   const isSame = !updates || hasFieldsOf(existing.spec, wanted);
   if (isSame && isAnnotated) return null;
@@ -49,9 +49,12 @@ export function repairedDefault(
  * Returns the default spec of an object. The priority level `exempt` keeps its current `spec.exempt`, because
  * users may change that field.
  */
-function withUsersFields({ kind, metadata, spec }: ApiObject, existing: ApiObject): unknown {
+function withUsersFields(
+  { kind, metadata, spec }: ApiObject,
+  existing: ObjectLike<PriorityLevelConfiguration>,
+): unknown {
   if (kind !== 'PriorityLevelConfiguration' || metadata.name !== 'exempt') return spec;
-  const { exempt } = objectAt(existing, 'spec');
+  const { exempt } = existing.spec ?? {};
   return exempt === undefined ? spec : { ...(spec as object), exempt };
 }
 
@@ -60,9 +63,9 @@ function withUsersFields({ kind, metadata, spec }: ApiObject, existing: ApiObjec
  * without the annotation is kept up to date as long as nobody has changed the spec.
  */
 function isKeptUpToDate({ metadata }: ApiObject): boolean {
-  const word = stringAt(metadata, 'annotations', autoUpdate);
+  const word = metadata.annotations?.[autoUpdate] ?? '';
   if (word === 'true' || word === 'false') return word === 'true';
-  return numberAt(metadata, 'generation') === 1;
+  return Number(metadata.generation ?? 0) === 1;
 }
 
 /** Whether `existing` has all fields of `wanted`. Additional fields, such as defaults, are ignored. */
@@ -73,9 +76,11 @@ function hasFieldsOf(existing: unknown, wanted: unknown): boolean {
   }
   if (typeof wanted !== 'object' || wanted === null) return existing === wanted;
   return Object.entries(wanted).every(([name, value]) => {
-    const found = objectAt(existing)[name];
+    const found = (existing as Readonly<Record<string, unknown>> | undefined)?.[name];
     // The server leaves out fields whose value is 0, false or ''.
-    return hasFieldsOf(found, value) || (!isSet(found) && (value === 0 || value === false || value === ''));
+    return (
+      hasFieldsOf(found, value) || (found === undefined && (value === 0 || value === false || value === ''))
+    );
   });
 }
 

@@ -4,8 +4,9 @@
  * signed, or refused if they do not fit their signer. Old requests are deleted. (pkg/controller/certificates:
  * approver, signer, cleaner; pkg/apis/certificates/helpers.go) Pure.
  */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { listAt, stringAt } from '../../api/objects/read-path.ts';
+
+import type { ObjectLike } from '../../api/objects/object-bytes.ts';
+import { hasCondition } from '../../api/objects/object-state.ts';
 import type {
   CertificateSigningRequest,
   CertificateSigningRequestCondition,
@@ -35,7 +36,7 @@ export interface Permission {
   readonly message: string;
 }
 
-export function isOpen(request: ApiObject): boolean {
+export function isOpen(request: ObjectLike<CertificateSigningRequest>): boolean {
   return !isIssued(request) && !hasCondition(request, 'Approved') && !hasCondition(request, 'Denied');
 }
 
@@ -43,8 +44,11 @@ export function isOpen(request: ApiObject): boolean {
  * Returns the permissions for an automatic approval. The sender needs only one of them. If the result is
  * empty, the request is not approved automatically.
  */
-export function permissionsFor(request: ApiObject, contents: RequestContents): readonly Permission[] {
-  const { spec } = request as unknown as CertificateSigningRequest;
+export function permissionsFor(
+  request: ObjectLike<CertificateSigningRequest>,
+  contents: RequestContents,
+): readonly Permission[] {
+  const { spec } = request;
   const isNodes =
     spec?.signerName === kubeletClientSigner && whyNoNodeClient(contents, spec.usages ?? []) === '';
   if (!isOpen(request) || !isNodes) return [];
@@ -61,7 +65,7 @@ export function permissionsFor(request: ApiObject, contents: RequestContents): r
   return [...self, { subresource: 'nodeclient', message }];
 }
 
-export function approved(request: ApiObject, { message }: Permission): Write {
+export function approved(request: ObjectLike<CertificateSigningRequest>, { message }: Permission): Write {
   return withCondition(
     request,
     { type: 'Approved', status: 'True', reason: 'AutoApproved', message },
@@ -70,9 +74,9 @@ export function approved(request: ApiObject, { message }: Permission): Write {
 }
 
 /** Whether the request is approved, has no result yet, and names one of Kubernetes' own signers. */
-export function isToSign(request: ApiObject): boolean {
+export function isToSign(request: ObjectLike<CertificateSigningRequest>): boolean {
   const isReady = hasCondition(request, 'Approved') && !hasCondition(request, 'Denied');
-  const isOurs = signers.has(stringAt(request, 'spec', 'signerName'));
+  const isOurs = signers.has(request.spec?.signerName ?? '');
   return isOurs && isReady && !isIssued(request) && !hasCondition(request, 'Failed');
 }
 
@@ -80,8 +84,11 @@ export function isToSign(request: ApiObject): boolean {
  * Why the signer refuses the request; '' if it accepts the request.
  * @param contents null if the request is unreadable
  */
-export function refusalOf(request: ApiObject, contents: RequestContents | null): string {
-  const { spec } = request as unknown as CertificateSigningRequest;
+export function refusalOf(
+  request: ObjectLike<CertificateSigningRequest>,
+  contents: RequestContents | null,
+): string {
+  const { spec } = request;
   if (contents === null) return 'the request cannot be read, or is not signed by its own key';
   const usages = spec?.usages ?? [];
   switch (spec?.signerName) {
@@ -97,7 +104,7 @@ export function refusalOf(request: ApiObject, contents: RequestContents | null):
 }
 
 /** @param now as `metav1.Time` */
-export function refused(request: ApiObject, message: string, now: string): Write {
+export function refused(request: ObjectLike<CertificateSigningRequest>, message: string, now: string): Write {
   const condition = {
     type: 'Failed',
     status: 'True',
@@ -109,8 +116,8 @@ export function refused(request: ApiObject, message: string, now: string): Write
 }
 
 /** @param certificate in PEM */
-export function issued(request: ApiObject, certificate: string): Write {
-  const status = { ...(request.status as object), certificate: Buffer.from(certificate).toString('base64') };
+export function issued(request: ObjectLike<CertificateSigningRequest>, certificate: string): Write {
+  const status = { ...request.status, certificate: Buffer.from(certificate).toString('base64') };
   return {
     kind: 'update',
     of: resources.certificateRequests,
@@ -124,11 +131,11 @@ const pendingMilliseconds = 24 * hourMilliseconds;
 
 /** @param expiresMilliseconds when the issued certificate expires (Unix time); null if none was issued */
 export function removals(
-  request: ApiObject,
+  request: ObjectLike<CertificateSigningRequest>,
   nowMilliseconds: number,
   expiresMilliseconds: number | null,
 ): readonly Write[] {
-  const { status } = request as unknown as CertificateSigningRequest;
+  const { status } = request;
   const conditions = status?.conditions ?? [];
   const isOlder = (time: string | null | undefined, milliseconds: number): boolean =>
     nowMilliseconds - Date.parse(time ?? '') > milliseconds;
@@ -137,7 +144,7 @@ export function removals(
       (type === 'Denied' || type === 'Failed' || (type === 'Approved' && isIssued(request))) &&
       isOlder(lastUpdateTime, hourMilliseconds),
   );
-  const created = stringAt(request.metadata, 'creationTimestamp');
+  const created = request.metadata.creationTimestamp ?? '';
   const isForgotten = conditions.length === 0 && isOlder(created, pendingMilliseconds);
   const isExpired =
     hasCondition(request, 'Approved') &&
@@ -147,22 +154,17 @@ export function removals(
 }
 
 function withCondition(
-  request: ApiObject,
+  request: ObjectLike<CertificateSigningRequest>,
   condition: CertificateSigningRequestCondition,
   subresource: 'approval' | 'status',
 ): Write {
-  const conditions = [...listAt(request, 'status', 'conditions'), condition];
-  const object = { ...request, status: { ...(request.status as object), conditions } };
+  const conditions = [...(request.status?.conditions ?? []), condition];
+  const object = { ...request, status: { ...request.status, conditions } };
   return { kind: 'update', of: resources.certificateRequests, object, subresource };
 }
 
-function hasCondition(request: ApiObject, wanted: string): boolean {
-  const conditions = listAt(request, 'status', 'conditions') as readonly CertificateSigningRequestCondition[];
-  return conditions.some(({ type, status }) => type === wanted && status === 'True');
-}
-
-function isIssued(request: ApiObject): boolean {
-  return stringAt(request, 'status', 'certificate') !== '';
+function isIssued(request: ObjectLike<CertificateSigningRequest>): boolean {
+  return Boolean(request.status?.certificate);
 }
 
 function whyNoNodeClient(contents: RequestContents, usages: readonly string[]): string {

@@ -1,12 +1,14 @@
 /** Approves and signs requests for certificates, and deletes old ones. */
+
 import { X509Certificate } from 'node:crypto';
 import { timeOf } from '../../../base/clock.ts';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { booleanAt, numberAt, objectAt, stringAt, stringsAt } from '../../api/objects/read-path.ts';
+import type { ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { SubjectAccessReview } from '../../api/schemas/generated/types/api-authorization-v1.ts';
+import type { CertificateSigningRequest } from '../../api/schemas/generated/types/api-certificates-v1.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { runController } from '../../client/machinery/controller.ts';
-import { keyOf, resources } from '../../client/object-ref.ts';
+import { defineResource, keyOf, resources } from '../../client/object-ref.ts';
 import { perform, type Write } from '../../client/writes.ts';
 import {
   approved,
@@ -21,7 +23,11 @@ import {
 import { readRequest } from './read-request.ts';
 import { type CertificateSigner, SigningRefused } from './signer.ts';
 
-const accessReviews = { group: 'authorization.k8s.io', version: 'v1', resource: 'subjectaccessreviews' };
+const accessReviews = defineResource<SubjectAccessReview>(
+  'authorization.k8s.io',
+  'v1',
+  'subjectaccessreviews',
+);
 const maxValidSeconds = 365 * 24 * 3600;
 const cleaningMilliseconds = 600_000;
 /**
@@ -71,7 +77,7 @@ function decided(writes: readonly Write[]): Decided {
   return { writes, isUnanswered: false };
 }
 
-async function approve(client: ApiClient, request: ApiObject): Promise<Decided> {
+async function approve(client: ApiClient, request: ObjectLike<CertificateSigningRequest>): Promise<Decided> {
   const contents = await readRequest(requestOf(request));
   const permissions = contents === null ? [] : permissionsFor(request, contents);
   for (const permission of permissions) {
@@ -82,7 +88,11 @@ async function approve(client: ApiClient, request: ApiObject): Promise<Decided> 
 }
 
 /** Whether the sender of the request is allowed to create this subresource. */
-async function mayHave(client: ApiClient, request: ApiObject, subresource: string): Promise<boolean> {
+async function mayHave(
+  client: ApiClient,
+  request: ObjectLike<CertificateSigningRequest>,
+  subresource: string,
+): Promise<boolean> {
   const attributes = {
     group: 'certificates.k8s.io',
     resource: 'certificatesigningrequests',
@@ -94,28 +104,28 @@ async function mayHave(client: ApiClient, request: ApiObject, subresource: strin
     apiVersion: 'authorization.k8s.io/v1',
     metadata: {},
     spec: {
-      user: stringAt(request, 'spec', 'username'),
-      uid: stringAt(request, 'spec', 'uid'),
-      groups: stringsAt(request, 'spec', 'groups'),
-      extra: objectAt(request, 'spec', 'extra'),
+      user: request.spec?.username ?? '',
+      uid: request.spec?.uid ?? '',
+      groups: request.spec?.groups ?? [],
+      extra: request.spec?.extra ?? {},
       resourceAttributes: attributes,
     },
   });
-  return booleanAt(review, 'status', 'allowed') === true;
+  return review.status?.allowed === true;
 }
 
 async function signOrRefuse(
-  request: ApiObject,
+  request: ObjectLike<CertificateSigningRequest>,
   sign: CertificateSigner,
   now: string,
 ): Promise<readonly Write[]> {
   const pem = requestOf(request);
   const why = refusalOf(request, await readRequest(pem));
   if (why !== '') return [refused(request, why, now)];
-  const wished = numberAt(request, 'spec', 'expirationSeconds');
+  const wished = request.spec?.expirationSeconds ?? 0;
   const order = {
     request: pem,
-    usages: stringsAt(request, 'spec', 'usages'),
+    usages: request.spec?.usages ?? [],
     validSeconds: wished === 0 ? maxValidSeconds : Math.min(wished, maxValidSeconds),
   };
   try {
@@ -126,15 +136,15 @@ async function signOrRefuse(
   }
 }
 
-function requestOf(request: ApiObject): string {
-  return Buffer.from(stringAt(request, 'spec', 'request'), 'base64').toString();
+function requestOf(request: ObjectLike<CertificateSigningRequest>): string {
+  return Buffer.from(request.spec?.request ?? '', 'base64').toString();
 }
 
 /**
  * When the issued certificate expires (Unix time). Null if there is no certificate, or if it is unreadable.
  */
-function expiryOf(request: ApiObject): number | null {
-  const pem = Buffer.from(stringAt(request, 'status', 'certificate'), 'base64');
+function expiryOf(request: ObjectLike<CertificateSigningRequest>): number | null {
+  const pem = Buffer.from(request.status?.certificate ?? '', 'base64');
   try {
     return pem.length === 0 ? null : Date.parse(new X509Certificate(pem).validTo);
   } catch {

@@ -2,10 +2,10 @@
  * Keeps the rules of aggregated ClusterRoles, such as admin, edit and view, up to date. An aggregated role
  * gets the rules of every role that its selectors match. (pkg/controller/clusterroleaggregation)
  */
+
 import { isDeepStrictEqual } from 'node:util';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { isSet, listAt } from '../../api/objects/read-path.ts';
-import type { LabelSelector } from '../../api/schemas/generated/types/meta-v1.ts';
+import type { ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { ClusterRole } from '../../api/schemas/generated/types/api-rbac-v1.ts';
 import { selects } from '../../apiserver/kinds/meta/selection.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { runController } from '../../client/machinery/controller.ts';
@@ -14,14 +14,14 @@ import { perform, type Write } from '../../client/writes.ts';
 
 export interface ObservedRole {
   /** null if the role was deleted */
-  readonly role: ApiObject | null;
-  readonly all: readonly ApiObject[];
+  readonly role: ObjectLike<ClusterRole> | null;
+  readonly all: readonly ObjectLike<ClusterRole>[];
 }
 
 export function planAggregation({ role, all }: ObservedRole): readonly Write[] {
   if (role === null || !isAggregated(role)) return [];
   const rules = gatherRules(role, all);
-  if (isDeepStrictEqual(rules, listAt(role, 'rules'))) return [];
+  if (isDeepStrictEqual(rules, role.rules ?? [])) return [];
   const { name = '' } = role.metadata;
   const body = { kind: 'ClusterRole', apiVersion: 'rbac.authorization.k8s.io/v1', metadata: { name }, rules };
   const ref = refIn(resources.clusterRoles, { name });
@@ -32,18 +32,17 @@ export function planAggregation({ role, all }: ObservedRole): readonly Write[] {
  * Returns the rules of all roles that the selectors match, ordered by selector, then by role name. Each rule
  * appears once.
  */
-function gatherRules(role: ApiObject, all: readonly ApiObject[]): readonly unknown[] {
+function gatherRules(
+  role: ObjectLike<ClusterRole>,
+  all: readonly ObjectLike<ClusterRole>[],
+): readonly unknown[] {
   const sorted = [...all].sort((a, b) => (String(a.metadata.name) < String(b.metadata.name) ? -1 : 1));
   const rules: unknown[] = [];
-  for (const selector of listAt(
-    role,
-    'aggregationRule',
-    'clusterRoleSelectors',
-  ) as readonly LabelSelector[]) {
+  for (const selector of role.aggregationRule?.clusterRoleSelectors ?? []) {
     for (const other of sorted) {
       const isOther = other.metadata.name !== role.metadata.name;
       if (!isOther || selects(selector, other.metadata.labels) !== true) continue;
-      for (const rule of listAt(other, 'rules')) {
+      for (const rule of other.rules ?? []) {
         if (!rules.some((one) => isDeepStrictEqual(one, rule))) rules.push(rule);
       }
     }
@@ -51,8 +50,8 @@ function gatherRules(role: ApiObject, all: readonly ApiObject[]): readonly unkno
   return rules;
 }
 
-function isAggregated(role: ApiObject): boolean {
-  return isSet(role, 'aggregationRule');
+function isAggregated(role: ObjectLike<ClusterRole>): boolean {
+  return role.aggregationRule !== undefined;
 }
 
 export function runAggregation(context: ControllerContext): void {

@@ -5,22 +5,22 @@
 
 import { timeOf } from '../../../base/clock.ts';
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
-import { isSet, stringAt } from '../../api/objects/read-path.ts';
+import { hasCondition } from '../../api/objects/object-state.ts';
 import type { CronJob, CronJobStatus, Job } from '../../api/schemas/generated/types/api-batch-v1.ts';
 import { isStopped } from '../../api/service-commands.ts';
+import { isFinished } from '../../apiserver/kinds/batch/job-conditions.ts';
 import { referenceTo } from '../../client/machinery/ownership.ts';
 import type { EventText } from '../../client/machinery/record-events.ts';
 import { isSameStatus } from '../../client/machinery/status.ts';
 import { refIn, resources } from '../../client/object-ref.ts';
 import type { Write } from '../../client/writes.ts';
-import { isFinished } from '../jobs/plan-job.ts';
 import { readSchedule } from './schedule.ts';
 
 export interface ObservedCronJob {
   /** null if it was deleted */
   readonly cronJob: ObjectLike<CronJob> | null;
   /** The jobs that the cron job owns. */
-  readonly jobs: readonly ApiObject[];
+  readonly jobs: readonly ObjectLike<Job>[];
   readonly nowMilliseconds: number;
   /**
    * False while `nowMilliseconds` is only this machine's time, and not yet the time that the members agree
@@ -47,10 +47,10 @@ const scheduledAnnotation = 'batch.kubernetes.io/cronjob-scheduled-timestamp';
 
 export function planCronJob(observed: ObservedCronJob): readonly CronAction[] {
   const { cronJob, jobs } = observed;
-  if (cronJob === null || isSet(cronJob.metadata, 'deletionTimestamp')) return [];
+  if (cronJob === null || cronJob.metadata.deletionTimestamp !== undefined) return [];
   if (hasWrongRecord(observed)) return [continueFrom(observed.nowMilliseconds, cronJob)];
   const due = findDue(observed);
-  const before = (cronJob.status ?? {}) as CronJobStatus;
+  const before = cronJob.status ?? {};
   const active = jobs.filter((job) => !isFinished(job.status ?? {}));
   const kept = due.replaces ? [] : active;
   const status: CronJobStatus = {
@@ -136,16 +136,15 @@ function findDue(observed: ObservedCronJob): Due {
  */
 function doubtOf({ cronJob, nowMilliseconds, isTimeAgreed = true }: ObservedCronJob): string | null {
   if (!isTimeAgreed) return 'No job starts until the members of the cluster have agreed on the time.';
-  const recorded =
-    stringAt(cronJob, 'status', 'lastScheduleTime') || stringAt(cronJob, 'metadata', 'creationTimestamp');
+  const recorded = cronJob?.status?.lastScheduleTime || (cronJob?.metadata.creationTimestamp ?? '');
   if (!(Date.parse(recorded) - nowMilliseconds > maxBehindMilliseconds)) return null;
   return `No job starts, because the time of the cluster is before ${recorded}, which this CronJob has recorded. Let the machines reach a time server. If their clocks are right, create the CronJob again.`;
 }
 
 /** Whether the last start has a date in the future. A time before the creation is itself wrong. */
 function hasWrongRecord({ cronJob, nowMilliseconds, isTimeAgreed = true }: ObservedCronJob): boolean {
-  const created = Date.parse(stringAt(cronJob, 'metadata', 'creationTimestamp'));
-  const recorded = Date.parse(stringAt(cronJob, 'status', 'lastScheduleTime'));
+  const created = Date.parse(cronJob?.metadata.creationTimestamp ?? '');
+  const recorded = Date.parse(cronJob?.status?.lastScheduleTime ?? '');
   return isTimeAgreed && nowMilliseconds >= created && recorded - nowMilliseconds > correctionMilliseconds;
 }
 
@@ -199,7 +198,7 @@ function createJob(cronJob: ObjectLike<CronJob>, startMilliseconds: number): Cro
     metadata: {
       name,
       namespace: cronJob.metadata.namespace ?? '',
-      ...(labels === undefined || labels === null ? {} : { labels }),
+      ...(labels && { labels }),
       annotations: { ...annotations, [scheduledAnnotation]: timeOf(startMilliseconds) },
       ownerReferences: [referenceTo(cronJob)],
     },
@@ -207,13 +206,13 @@ function createJob(cronJob: ObjectLike<CronJob>, startMilliseconds: number): Cro
   };
   return {
     owner: cronJob,
-    write: { kind: 'create', of: resources.jobs, object: object as unknown as ApiObject },
+    write: { kind: 'create', of: resources.jobs, object },
     event: { type: 'Normal', reason: 'SuccessfulCreate', message: `Created job ${name}` },
   };
 }
 
-function lastSuccess(jobs: readonly ApiObject[], before: CronJobStatus): Partial<CronJobStatus> {
-  const times = jobs.map((job) => stringAt(job, 'status', 'completionTime')).filter((time) => time !== '');
+function lastSuccess(jobs: readonly ObjectLike<Job>[], before: CronJobStatus): Partial<CronJobStatus> {
+  const times = jobs.map((job) => job.status?.completionTime ?? '').filter((time) => time !== '');
   const latest = [...times, before.lastSuccessfulTime ?? ''].sort().at(-1);
   return latest ? { lastSuccessfulTime: latest } : {};
 }
@@ -221,7 +220,7 @@ function lastSuccess(jobs: readonly ApiObject[], before: CronJobStatus): Partial
 function finishedEvents(
   owner: ApiObject,
   before: CronJobStatus,
-  jobs: readonly ApiObject[],
+  jobs: readonly ObjectLike<Job>[],
 ): readonly CronAction[] {
   const wasActive = new Set((before.active ?? []).map(({ uid }) => uid));
   return jobs
@@ -235,7 +234,7 @@ function finishedEvents(
 function missingEvents(
   owner: ApiObject,
   before: CronJobStatus,
-  jobs: readonly ApiObject[],
+  jobs: readonly ObjectLike<Job>[],
 ): readonly CronAction[] {
   return (before.active ?? [])
     .filter(({ uid }) => !jobs.some(({ metadata }) => metadata.uid === uid))
@@ -246,10 +245,10 @@ function missingEvents(
 }
 
 /** Deletes the oldest finished jobs that exceed the history limits for successful and failed jobs. */
-function oldJobs(cronJob: ObjectLike<CronJob>, jobs: readonly ApiObject[]): readonly CronAction[] {
+function oldJobs(cronJob: ObjectLike<CronJob>, jobs: readonly ObjectLike<Job>[]): readonly CronAction[] {
   const { successfulJobsHistoryLimit = 3, failedJobsHistoryLimit = 1 } = cronJob.spec ?? {};
   const finished = jobs.filter(
-    (job) => isFinished(job.status ?? {}) && !isSet(job.metadata, 'deletionTimestamp'),
+    (job) => isFinished(job.status ?? {}) && job.metadata.deletionTimestamp === undefined,
   );
   const surplus = (of: readonly ApiObject[], limit: number): readonly ApiObject[] =>
     of.toSorted((a, b) => (startOf(a) < startOf(b) ? -1 : 1)).slice(0, Math.max(0, of.length - limit));
@@ -263,7 +262,7 @@ function oldJobs(cronJob: ObjectLike<CronJob>, jobs: readonly ApiObject[]): read
   return removed.map((job) => deleteJob(cronJob, job));
 }
 
-function deleteJob(cronJob: ApiObject, job: ApiObject): CronAction {
+function deleteJob(cronJob: ObjectLike<CronJob>, job: ObjectLike<Job>): CronAction {
   return {
     owner: cronJob,
     write: removalWithPods(job),
@@ -281,11 +280,10 @@ function removalWithPods({ metadata }: ApiObject): Write {
   };
 }
 
-function startOf(job: ApiObject): string {
-  return stringAt(job, 'status', 'startTime');
+function startOf(job: ObjectLike<Job>): string {
+  return job.status?.startTime ?? '';
 }
 
 function hasFailed(job: ObjectLike<Job>): boolean {
-  const { conditions } = job.status ?? {};
-  return (conditions ?? []).some(({ type, status }) => type === 'Failed' && status === 'True');
+  return hasCondition(job, 'Failed');
 }

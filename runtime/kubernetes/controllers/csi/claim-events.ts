@@ -3,7 +3,6 @@
  * (pkg/controller/volume/persistentvolume, expand)
  */
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { stringAt } from '../../api/objects/read-path.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { eventRecorder } from '../../client/machinery/record-events.ts';
 import { resources } from '../../client/object-ref.ts';
@@ -21,7 +20,7 @@ export function runClaimEvents({ informers, clientOf, clock, log }: ControllerCo
       const message = `Waiting for the external provisioner '${provisioner}' to create a volume. If this lasts, check that its pod runs.`;
       void tell(next, { type: 'Normal', reason: 'ExternalProvisioning', message });
     }
-    const driver = driverOf(volumes.lister.byKey(stringAt(next, 'spec', 'volumeName')));
+    const driver = driverOf(volumes.lister.byKey(next.spec?.volumeName ?? ''));
     if (driver !== '' && old !== null && requestOf(next) > requestOf(old)) {
       const message = `Waiting for the resizer of the driver ${driver} to expand the volume.`;
       void tell(next, { type: 'Normal', reason: 'ExternalExpanding', message });

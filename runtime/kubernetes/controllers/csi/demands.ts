@@ -1,11 +1,10 @@
 /** Finds the CSI volumes that the pods of each node need, and names their VolumeAttachments. Pure. */
 
 import { createHash } from 'node:crypto';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { booleanAt, listAt, stringAt, stringsAt } from '../../api/objects/read-path.ts';
-import type { Informer } from '../../client/machinery/informer.ts';
+import type { ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { Node, PersistentVolume, Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { VolumeAttachment } from '../../api/schemas/generated/types/api-storage-v1.ts';
 import type { Informers } from '../../client/machinery/informers.ts';
-import type { Lister } from '../../client/machinery/object-index.ts';
 import { hasEnded } from '../../client/machinery/pod-state.ts';
 import { resources } from '../../client/object-ref.ts';
 import { allowsManyNodes, driverOf, isExclusiveDisk } from '../volumes/external-volumes.ts';
@@ -16,18 +15,18 @@ import { isHeld } from '../volumes/restore-marks.ts';
 /** A node sets this when it can mount attached volumes. */
 export const managedAnnotation = 'volumes.kubernetes.io/controller-managed-attach-detach';
 
-type Kind = 'pods' | 'nodes' | 'claims' | 'volumes' | 'drivers' | 'attachments';
-export type CsiObjects = Readonly<Record<Kind, { readonly lister: Lister }>>;
+export type CsiObjects = { readonly [Kind in keyof CsiInformers]: Pick<CsiInformers[Kind], 'lister'> };
+type CsiInformers = ReturnType<typeof csiInformers>;
 
 export interface Demand {
   /** The name of the VolumeAttachment. */
   readonly name: string;
   readonly node: string;
-  readonly volume: ApiObject;
-  readonly pods: readonly ApiObject[];
+  readonly volume: ObjectLike<PersistentVolume>;
+  readonly pods: readonly ObjectLike<Pod>[];
 }
 
-export function csiInformers(informers: Informers): Readonly<Record<Kind, Informer>> {
+export function csiInformers(informers: Informers) {
   return {
     pods: informers.of(resources.pods),
     nodes: informers.of(resources.nodes),
@@ -42,11 +41,11 @@ export function csiInformers(informers: Informers): Readonly<Record<Kind, Inform
 export function demandsOf({ pods, claims, volumes }: Omit<CsiObjects, 'drivers'>): readonly Demand[] {
   const demands = new Map<string, Demand>();
   for (const pod of pods.lister.all()) {
-    const node = stringAt(pod, 'spec', 'nodeName');
+    const node = pod.spec?.nodeName ?? '';
     if (node === '' || hasEnded(pod) || pod.metadata.deletionGracePeriodSeconds === 0) continue;
     for (const claimName of new Set(claimsOf(pod))) {
       const claim = claims.lister.get(pod.metadata.namespace ?? '', claimName);
-      const volume = volumes.lister.byKey(stringAt(claim, 'spec', 'volumeName'));
+      const volume = volumes.lister.byKey(claim?.spec?.volumeName ?? '');
       // A claim can name any volume, so the volume must name the claim too.
       if (volume === null || driverOf(volume) === '' || claimOf(volume)?.uid !== claim?.metadata.uid)
         continue;
@@ -60,14 +59,17 @@ export function demandsOf({ pods, claims, volumes }: Omit<CsiObjects, 'drivers'>
 }
 
 /** An attached disk may name no file system. Its node lists it, unlike a share without attachments. */
-export function isDriverDisk(volume: ApiObject | null, node: ApiObject | null): boolean {
+export function isDriverDisk(
+  volume: ObjectLike<PersistentVolume> | null,
+  node: ObjectLike<Node> | null,
+): boolean {
   if (volume === null || allowsManyNodes(volume)) return false;
-  return isExclusiveDisk(volume) || stringsAt(node, 'status', 'volumesInUse').includes(uniqueNameOf(volume));
+  return isExclusiveDisk(volume) || (node?.status?.volumesInUse ?? []).includes(uniqueNameOf(volume));
 }
 
 /** The volume's name in the status of a Node. Several PersistentVolumes can share it. */
-export function uniqueNameOf(volume: ApiObject): string {
-  return volumeNameOf({ driver: driverOf(volume), handle: stringAt(volume, 'spec', 'csi', 'volumeHandle') });
+export function uniqueNameOf(volume: ObjectLike<PersistentVolume>): string {
+  return volumeNameOf({ driver: driverOf(volume), handle: volume.spec?.csi?.volumeHandle ?? '' });
 }
 
 /** Returns the name of a volume in a Node's `volumesInUse`. */
@@ -88,15 +90,9 @@ export function attachmentName(uniqueName: string, node: string): string {
 
 /** A driver without a CSIDriver object needs attachments. */
 export function needsAttachment({ drivers }: CsiObjects, driver: string): boolean {
-  return booleanAt(drivers.lister.byKey(driver), 'spec', 'attachRequired') !== false;
+  return drivers.lister.byKey(driver)?.spec.attachRequired !== false;
 }
 
-export function isAttached(attachment: ApiObject | null): boolean {
-  return booleanAt(attachment, 'status', 'attached') === true;
-}
-
-export function isNodeReady(node: ApiObject | null): boolean {
-  return listAt(node, 'status', 'conditions').some(
-    (one) => stringAt(one, 'type') === 'Ready' && stringAt(one, 'status') === 'True',
-  );
+export function isAttached(attachment: ObjectLike<VolumeAttachment> | null): boolean {
+  return attachment?.status?.attached === true;
 }

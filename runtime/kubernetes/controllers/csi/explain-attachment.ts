@@ -2,8 +2,8 @@
  * The events of pods that wait for an attachment. They begin as in Kubernetes, for tools that match them.
  * Pure.
  */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { isSet, stringAt } from '../../api/objects/read-path.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { VolumeAttachment } from '../../api/schemas/generated/types/api-storage-v1.ts';
 import type { EventText } from '../../client/machinery/record-events.ts';
 import { driverOf } from '../volumes/external-volumes.ts';
 import { isAttached } from './demands.ts';
@@ -12,19 +12,19 @@ import { isAttached } from './demands.ts';
 const answerMilliseconds = 60_000;
 
 export function explainAttachment(
-  attachment: ApiObject,
+  attachment: ObjectLike<VolumeAttachment>,
   volume: ApiObject,
   waitedMilliseconds: () => number,
 ): EventText | null {
   const subject = `for volume "${volume.metadata.name}"`;
-  const isLeaving = isSet(attachment.metadata, 'deletionTimestamp');
+  const isLeaving = attachment.metadata.deletionTimestamp !== undefined;
   if (isAttached(attachment) && !isLeaving)
     return {
       type: 'Normal',
       reason: 'SuccessfulAttachVolume',
       message: `AttachVolume.Attach succeeded ${subject}`,
     };
-  const error = stringAt(attachment, 'status', isLeaving ? 'detachError' : 'attachError', 'message');
+  const error = attachment.status?.[isLeaving ? 'detachError' : 'attachError']?.message ?? '';
   if (waitedMilliseconds() < answerMilliseconds && error === '') return null;
   const silence = `timed out waiting for external-attacher of ${driverOf(volume)}: check that its pod runs`;
   return failure(`AttachVolume.Attach failed ${subject} : ${error || silence}`);

@@ -3,9 +3,12 @@
  * but durations are in the API, so a new leader continues where the last one stopped.
  * docs/decisions/csi-control.md has the reasons. (pkg/controller/volume/attachdetach) Pure.
  */
+
 import { isDeepStrictEqual } from 'node:util';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { isSet, listAt, stringAt, stringsAt } from '../../api/objects/read-path.ts';
+import type { ObjectLike } from '../../api/objects/object-bytes.ts';
+import { hasCondition, isDeleted } from '../../api/objects/object-state.ts';
+import type { Node, Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { VolumeAttachment } from '../../api/schemas/generated/types/api-storage-v1.ts';
 import type { EventText } from '../../client/machinery/record-events.ts';
 import { keyOf, refIn, resources } from '../../client/object-ref.ts';
 import { removalOf, type Write } from '../../client/writes.ts';
@@ -17,7 +20,6 @@ import {
   type Demand,
   demandsOf,
   isAttached,
-  isNodeReady,
   managedAnnotation,
   needsAttachment,
   uniqueNameOf,
@@ -32,7 +34,7 @@ export interface ObservedAttachments extends CsiObjects {
 export interface AttachmentPlan {
   /** A failed write ends only its own sequence. */
   readonly sequences: readonly (readonly Write[])[];
-  readonly events: readonly { readonly pod: ApiObject; readonly event: EventText }[];
+  readonly events: readonly { readonly pod: ObjectLike<Pod>; readonly event: EventText }[];
 }
 
 /** A node that is not ready gets this time to unmount a shared volume whose pods are gone. */
@@ -43,7 +45,7 @@ export function planAttachments(seen: ObservedAttachments): AttachmentPlan {
   const wanted = new Set(demands.map(({ name }) => name));
   // Attachments with other names were made by users, and stay.
   const own = seen.attachments.lister.all().filter((one) => /^csi-[0-9a-f]{64}$/.test(keyOf(one)));
-  const byNode = Map.groupBy(own, (one) => stringAt(one, 'spec', 'nodeName'));
+  const byNode = Map.groupBy(own, (one) => one.spec.nodeName);
   const nodes = [...new Set([...byNode.keys(), ...seen.nodes.lister.all().map(keyOf)])];
   const sequences = nodes.map((node) => planNode(seen, node, byNode.get(node) ?? [], wanted));
   const events: AttachmentPlan['events'][number][] = [];
@@ -75,7 +77,7 @@ export function planAttachments(seen: ObservedAttachments): AttachmentPlan {
 function planNode(
   seen: ObservedAttachments,
   name: string,
-  attachments: readonly ApiObject[],
+  attachments: readonly ObjectLike<VolumeAttachment>[],
   wanted: ReadonlySet<string>,
 ): readonly Write[] {
   const node = seen.nodes.lister.byKey(name);
@@ -87,12 +89,10 @@ function planNode(
   if (node === null) return removals;
   const attached = staying
     .filter(isAttached)
-    .flatMap(
-      (one) => seen.volumes.lister.byKey(stringAt(one, 'spec', 'source', 'persistentVolumeName')) ?? [],
-    )
+    .flatMap((one) => seen.volumes.lister.byKey(one.spec?.source.persistentVolumeName ?? '') ?? [])
     .map(uniqueNameOf)
     .sort();
-  const listed = listAt(node, 'status', 'volumesAttached').map((one) => stringAt(one, 'name'));
+  const listed = (node.status?.volumesAttached ?? []).map((one) => one.name);
   if (removals.length === 0 && isDeepStrictEqual(attached, listed)) return [];
   // With the version, the patch fails if the node has reported a new use meanwhile, and nothing is detached.
   const body = {
@@ -104,20 +104,26 @@ function planNode(
 }
 
 /** Decides about an attachment that no pod needs. */
-function mayDetach(seen: ObservedAttachments, attachment: ApiObject, node: ApiObject | null): boolean {
+function mayDetach(
+  seen: ObservedAttachments,
+  attachment: ObjectLike<VolumeAttachment>,
+  node: ObjectLike<Node> | null,
+): boolean {
   if (node === null || isOutOfService(node)) return true;
   // The pod was faster than the CSIDriver object, and no attacher will ever answer.
-  if (!isAttached(attachment) && !needsAttachment(seen, stringAt(attachment, 'spec', 'attacher')))
-    return true;
-  const isInUse = stringsAt(node, 'status', 'volumesInUse').some(
+  if (!isAttached(attachment) && !needsAttachment(seen, attachment.spec?.attacher ?? '')) return true;
+  const isInUse = (node.status?.volumesInUse ?? []).some(
     (one) => attachmentName(one, keyOf(node)) === keyOf(attachment),
   );
   if (!isInUse) return true;
   // A missing pod does not prove that its node has stopped writing: without a grace period, every deletion
   // removes a pod at once.
-  const volume = seen.volumes.lister.byKey(stringAt(attachment, 'spec', 'source', 'persistentVolumeName'));
+  const volume = seen.volumes.lister.byKey(attachment.spec?.source.persistentVolumeName ?? '');
   if (!allowsManyNodes(volume)) return false;
-  return !isNodeReady(node) && seen.durationOf(`unmount ${attachment.metadata.uid}`) >= unmountMilliseconds;
+  return (
+    !hasCondition(node, 'Ready') &&
+    seen.durationOf(`unmount ${attachment.metadata.uid}`) >= unmountMilliseconds
+  );
 }
 
 function creationOf({ name, node, volume }: Demand): Write {
@@ -130,14 +136,10 @@ function creationOf({ name, node, volume }: Demand): Write {
   return { kind: 'create', of: resources.volumeAttachments, object };
 }
 
-function isManaged(node: ApiObject | null): boolean {
-  return isSet(node, 'metadata', 'annotations', managedAnnotation);
+function isManaged(node: ObjectLike<Node> | null): boolean {
+  return node?.metadata.annotations?.[managedAnnotation] !== undefined;
 }
 
-function isDeleted({ metadata }: ApiObject): boolean {
-  return isSet(metadata, 'deletionTimestamp');
-}
-
-function isPending(pod: ApiObject): boolean {
-  return stringAt(pod, 'status', 'phase') === 'Pending';
+function isPending(pod: ObjectLike<Pod>): boolean {
+  return pod.status?.phase === 'Pending';
 }

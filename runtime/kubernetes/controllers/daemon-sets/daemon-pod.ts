@@ -2,11 +2,11 @@
  * Makes the pods of a DaemonSet. The scheduler binds each of them to the node that its affinity names.
  * (pkg/controller/daemon/util) Pure.
  */
+
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
-import { listAt, stringAt, stringsAt } from '../../api/objects/read-path.ts';
 import type { DaemonSet } from '../../api/schemas/generated/types/api-apps-v1.ts';
 import type {
-  NodeSelectorTerm,
+  Pod,
   PodSpec,
   PodTemplateSpec,
   Toleration,
@@ -21,7 +21,7 @@ const nodeNameField = 'metadata.name';
 
 export function daemonPod(set: ObjectLike<DaemonSet>, nodeName: string, hash: string): ApiObject {
   const { template = {} } = set.spec ?? {};
-  const generation = stringAt(set.metadata, 'annotations', generationAnnotation);
+  const generation = set.metadata.annotations?.[generationAnnotation] ?? '';
   const spec = withNode(daemonSpec(template), nodeName);
   const labelled = withLabel({ ...template, spec }, revisionLabel, hash);
   return podOf(set, generation === '' ? labelled : withLabel(labelled, generationLabel, generation));
@@ -62,11 +62,11 @@ function withNode(spec: PodSpec, nodeName: string): PodSpec {
 }
 
 /** The node on which the pod runs, or to which it will be bound; '' if there is none. */
-export function nodeOf(pod: ApiObject): string {
-  const bound = stringAt(pod, 'spec', 'nodeName');
+export function nodeOf(pod: ObjectLike<Pod>): string {
+  const bound = pod.spec?.nodeName ?? '';
   if (bound !== '') return bound;
-  const required = ['affinity', 'nodeAffinity', 'requiredDuringSchedulingIgnoredDuringExecution'];
-  const terms = listAt(pod, 'spec', ...required, 'nodeSelectorTerms') as readonly NodeSelectorTerm[];
+  const required = pod.spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
+  const terms = required?.nodeSelectorTerms ?? [];
   const field = terms.flatMap(({ matchFields = [] }) => matchFields).find(({ key }) => key === nodeNameField);
-  return stringsAt(field, 'values')[0] ?? '';
+  return (field?.values ?? [])[0] ?? '';
 }

@@ -4,9 +4,8 @@
  * Pure.
  */
 
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { listAt } from '../../api/objects/read-path.ts';
-import type { PodSpec, Taint } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { Node, PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { isWitnessNode } from '../../api/witness-node.ts';
 import { tolerates } from '../taints/tolerates.ts';
 import { matchesTerm } from '../workloads/node-terms.ts';
@@ -18,7 +17,7 @@ import { matchesTerm } from '../workloads/node-terms.ts';
 export type Fit = 'run' | 'stay' | 'leave';
 
 /** @param spec the pod's spec, with the tolerations that `daemonSpec` adds */
-export function fitOf(spec: PodSpec, node: ApiObject): Fit {
+export function fitOf(spec: PodSpec, node: ObjectLike<Node>): Fit {
   const { nodeName = '', nodeSelector = {}, affinity, tolerations = [] } = spec;
   const { name = '', labels = {} } = node.metadata;
   // A pod that tolerates every taint would wait there for ever.
@@ -28,7 +27,7 @@ export function fitOf(spec: PodSpec, node: ApiObject): Fit {
   const isSelected = Object.entries(nodeSelector).every(([key, value]) => labels[key] === value);
   if (!isSelected || (terms !== undefined && !terms.some((term) => matchesTerm(term, { name, labels }))))
     return 'leave';
-  const refused = (listAt(node, 'spec', 'taints') as readonly Taint[])
+  const refused = (node.spec?.taints ?? [])
     .filter((taint) => !tolerations.some((toleration) => tolerates(toleration, taint)))
     .map(({ effect }) => effect);
   if (refused.includes('NoExecute')) return 'leave';

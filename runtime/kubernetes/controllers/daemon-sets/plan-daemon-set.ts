@@ -3,7 +3,6 @@
  * (pkg/controller/daemon) Pure.
  */
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
-import { isSet } from '../../api/objects/read-path.ts';
 import type { DaemonSet, DaemonSetStatus } from '../../api/schemas/generated/types/api-apps-v1.ts';
 import { claimOwned } from '../../client/machinery/ownership.ts';
 import { availableInMilliseconds, isReady } from '../../client/machinery/pod-state.ts';
@@ -38,7 +37,7 @@ const maxPodsAtOnce = 250;
 
 export function planDaemonSet(observed: ObservedDaemonSet): readonly PodAction[] {
   const { set, nodes, waitUntilMilliseconds, nowMilliseconds } = observed;
-  if (set === null || isSet(set.metadata, 'deletionTimestamp')) return [];
+  if (set === null || set.metadata.deletionTimestamp !== undefined) return [];
   const pods = claimOwned(set, resources.pods, observed.pods);
   const owned = claimOwned(set, resources.controllerRevisions, observed.revisions);
   const revisions = findRevisions(set, owned.owned);
@@ -68,8 +67,8 @@ export function planDaemonSet(observed: ObservedDaemonSet): readonly PodAction[]
   ];
 }
 
-function planStatus(set: ApiObject, facts: DaemonFacts): readonly PodAction[] {
-  const status = { ...(set.status as object | undefined), ...statusOf(set, facts) };
+function planStatus(set: ObjectLike<DaemonSet>, facts: DaemonFacts): readonly PodAction[] {
+  const status = { ...set.status, ...statusOf(set, facts) };
   if (isSameStatus(status, set.status)) return [];
   const object = { ...set, status };
   const write = { kind: 'update', of: resources.daemonSets, object, subresource: 'status' } as const;

@@ -2,9 +2,9 @@
  * Decides which pods of a DaemonSet to create and delete. Each node that fits gets one pod. Old pods are
  * replaced step by step. (pkg/controller/daemon: daemon_controller.go, update.go) Pure.
  */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { isSet, stringAt } from '../../api/objects/read-path.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import type { DaemonSetSpec } from '../../api/schemas/generated/types/api-apps-v1.ts';
+import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { availableInMilliseconds, hasEnded, isReady } from '../../client/machinery/pod-state.ts';
 import { amountOf } from '../workloads/amounts.ts';
 import { revisionLabel } from '../workloads/revisions.ts';
@@ -17,7 +17,7 @@ export interface DaemonFacts {
   readonly hash: string;
   readonly fits: ReadonlyMap<string, Fit>;
   /** All pods of the DaemonSet, including those that have ended or are being deleted. */
-  readonly pods: readonly ApiObject[];
+  readonly pods: readonly ObjectLike<Pod>[];
   /** For nodes whose last pods failed: the earliest time at which a failed pod may be replaced. */
   readonly waitUntilMilliseconds: ReadonlyMap<string, number>;
   readonly nowMilliseconds: number;
@@ -43,9 +43,10 @@ export function planDaemonPods(facts: DaemonFacts): PodChanges {
 }
 
 /** Groups the pods by the names of their nodes. The oldest pod of a node comes first. */
-export function podsByNode(pods: readonly ApiObject[]): ReadonlyMap<string, readonly ApiObject[]> {
-  const age = ({ metadata }: ApiObject): string =>
-    `${stringAt(metadata, 'creationTimestamp')} ${metadata.name}`;
+export function podsByNode(
+  pods: readonly ObjectLike<Pod>[],
+): ReadonlyMap<string, readonly ObjectLike<Pod>[]> {
+  const age = ({ metadata }: ApiObject): string => `${metadata.creationTimestamp ?? ''} ${metadata.name}`;
   return Map.groupBy(
     pods.toSorted((a, b) => (age(a) < age(b) ? -1 : 1)),
     nodeOf,
@@ -61,10 +62,10 @@ function planPlacement(facts: DaemonFacts): PodChanges {
   const byNode = podsByNode(pods);
   const create = [...fits].filter(([name, fit]) => fit === 'run' && !byNode.has(name)).map(([name]) => name);
   const remove = [...byNode].flatMap(([name, all]) => {
-    const onNode = all.filter(({ metadata }) => !isSet(metadata, 'deletionTimestamp'));
+    const onNode = all.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
     const fit = fits.get(name);
     // The pod garbage collector deletes the pods that ran on a missing node.
-    if (fit === undefined) return onNode.filter((pod) => stringAt(pod, 'spec', 'nodeName') === '');
+    if (fit === undefined) return onNode.filter((pod) => !pod.spec?.nodeName);
     if (fit === 'leave') return onNode;
     const ended = nowMilliseconds < (waitUntilMilliseconds.get(name) ?? 0) ? [] : onNode.filter(hasEnded);
     return [
@@ -127,19 +128,19 @@ function planSurge(facts: DaemonFacts, maxSurge: number): PodChanges {
 
 function livingByNode(facts: DaemonFacts) {
   return [...podsByNode(facts.pods)].map(([name, all]) => {
-    const living = all.filter(({ metadata }) => !isSet(metadata, 'deletionTimestamp'));
+    const living = all.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
     return { name, ...splitPods(facts, living) };
   });
 }
 
-function splitPods({ hash }: DaemonFacts, pods: readonly ApiObject[]) {
+function splitPods({ hash }: DaemonFacts, pods: readonly ObjectLike<Pod>[]) {
   return {
     next: pods.filter((pod) => isUpdated(pod, hash)),
     old: pods.filter((pod) => !isUpdated(pod, hash)),
   };
 }
 
-function isAvailable({ spec, nowMilliseconds }: DaemonFacts, pod: ApiObject): boolean {
+function isAvailable({ spec, nowMilliseconds }: DaemonFacts, pod: ObjectLike<Pod>): boolean {
   return availableInMilliseconds(pod, spec.minReadySeconds ?? 0, nowMilliseconds) === 0;
 }
 

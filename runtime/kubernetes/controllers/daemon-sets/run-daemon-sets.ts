@@ -3,16 +3,16 @@
  */
 
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
-import { numberAt, stringAt } from '../../api/objects/read-path.ts';
 import type { DaemonSet } from '../../api/schemas/generated/types/api-apps-v1.ts';
+import type { Node, Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { ApiError } from '../../api/status.ts';
 import { isSame } from '../../apiserver/kinds/meta/field-checks.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { runController } from '../../client/machinery/controller.ts';
 import type { Change } from '../../client/machinery/informer.ts';
-import { claimableBy } from '../../client/machinery/lookups.ts';
+import { claimableBy, ownerKeys } from '../../client/machinery/lookups.ts';
 import { openOwnWrites } from '../../client/machinery/own-writes.ts';
-import { controllerOf, hasOrphans, isControlledBy, ownersFor } from '../../client/machinery/ownership.ts';
+import { hasOrphans, isControlledBy } from '../../client/machinery/ownership.ts';
 import { hasEnded, nextAvailableInMilliseconds } from '../../client/machinery/pod-state.ts';
 import { type EventText, eventRecorder } from '../../client/machinery/record-events.ts';
 import { keyOf, refIn, resources } from '../../client/object-ref.ts';
@@ -35,12 +35,7 @@ export function runDaemonSets(context: ControllerContext): void {
   const askAgain = (key: string): void => queue.addAfter(key, askAgainMilliseconds);
   const maker = podMaker({ writes, record, signal, gate: writerGateOf(context), askAgain });
   const failed = openFailedPods(clock);
-  const keysOfOwned = (object: ApiObject): readonly string[] => {
-    const { namespace = '' } = object.metadata;
-    const owner = controllerOf(object);
-    if (owner === null) return ownersFor(object, sets.lister.inNamespace(namespace)).map(keyOf);
-    return owner.kind === 'DaemonSet' ? [keyOf({ metadata: { namespace, name: owner.name } })] : [];
-  };
+  const keysOfOwned = ownerKeys('DaemonSet', sets.lister);
   const observe = async (key: string): Promise<ObservedDaemonSet> => {
     const known = sets.lister.byKey(key);
     const none = {
@@ -92,8 +87,8 @@ export function runDaemonSets(context: ControllerContext): void {
     const existing = await client.get(refIn(of, wanted.metadata));
     const { template = {} } = owner.spec ?? {};
     if (isControlledBy(existing, owner) && isRevisionOf(existing, template)) return;
-    const collisionCount = numberAt(owner, 'status', 'collisionCount') + 1;
-    const object = { ...owner, status: { ...(owner.status as object), collisionCount } };
+    const collisionCount = (owner.status?.collisionCount ?? 0) + 1;
+    const object = { ...owner, status: { ...owner.status, collisionCount } };
     await writes.send(keyOf(owner), {
       kind: 'update',
       of: resources.daemonSets,
@@ -133,10 +128,7 @@ export function runDaemonSets(context: ControllerContext): void {
  * labels and taints matter.
  */
 function isRelevant({ old, next }: Change): boolean {
-  const partsOf = ({ metadata, spec }: ApiObject): object => [
-    metadata.labels ?? {},
-    (spec as { readonly taints?: unknown } | undefined)?.taints ?? [],
-  ];
+  const partsOf = ({ metadata, spec }: ObjectLike<Node>) => [metadata.labels ?? {}, spec?.taints ?? []];
   return old === null || next === null || !isSame(partsOf(old), partsOf(next));
 }
 
@@ -146,11 +138,7 @@ function isRelevant({ old, next }: Change): boolean {
  */
 function againAfter({ set, pods, waitUntilMilliseconds, nowMilliseconds }: ObservedDaemonSet): number | null {
   if (set === null) return null;
-  const available = nextAvailableInMilliseconds(
-    pods,
-    numberAt(set, 'spec', 'minReadySeconds'),
-    nowMilliseconds,
-  );
+  const available = nextAvailableInMilliseconds(pods, set.spec?.minReadySeconds ?? 0, nowMilliseconds);
   const waits = pods
     .filter(hasEnded)
     .map((pod) => (waitUntilMilliseconds.get(nodeOf(pod)) ?? 0) - nowMilliseconds)
@@ -159,10 +147,10 @@ function againAfter({ set, pods, waitUntilMilliseconds, nowMilliseconds }: Obser
   return all.length === 0 ? null : Math.min(...all);
 }
 
-function endedEvent(pod: ApiObject): EventText {
+function endedEvent(pod: ObjectLike<Pod>): EventText {
   const { namespace, name } = pod.metadata;
   const ref = `daemon pod ${namespace}/${name} on node ${nodeOf(pod)}`;
-  return stringAt(pod, 'status', 'phase') === 'Failed'
+  return pod.status?.phase === 'Failed'
     ? {
         type: 'Warning',
         reason: 'FailedDaemonPod',

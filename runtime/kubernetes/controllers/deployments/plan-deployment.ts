@@ -3,7 +3,6 @@
  * template grows while the others shrink. (pkg/controller/deployment) Pure.
  */
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
-import { isSet } from '../../api/objects/read-path.ts';
 import type { Deployment, ReplicaSet } from '../../api/schemas/generated/types/api-apps-v1.ts';
 import { isSame } from '../../apiserver/kinds/meta/field-checks.ts';
 import { claimOwned } from '../../client/machinery/ownership.ts';
@@ -59,12 +58,13 @@ export function planDeployment(observed: ObservedDeployment): readonly Deploymen
   const { owned, writes } = claimOwned(object, resources.replicaSets, observed.sets);
   const plan = planStep(observed, object, owned as unknown as readonly ReplicaSet[]);
   const { creationError, revisions, newest } = plan;
-  const resized = isSet(object.metadata, 'deletionTimestamp')
-    ? []
-    : [
-        ...(newest === null ? [] : changeOf(plan, newest, true)),
-        ...revisions.old.flatMap((set) => changeOf(plan, set, false)),
-      ];
+  const resized =
+    object.metadata.deletionTimestamp !== undefined
+      ? []
+      : [
+          ...(newest === null ? [] : changeOf(plan, newest, true)),
+          ...revisions.old.flatMap((set) => changeOf(plan, set, false)),
+        ];
   const status = planStatus(plan, observed.nowMilliseconds);
   return [
     ...writes.map((write) => ({ kind: 'write', deployment: object, write }) as const),
@@ -99,7 +99,7 @@ function planStep(observed: ObservedDeployment, object: ApiObject, sets: readonl
     : stored;
   const limits = limitsOfDeployment(deployment);
   const revisions = findRevisions(deployment, sets);
-  const isStopped = isSet(object.metadata, 'deletionTimestamp') || deployment.spec?.paused === true;
+  const isStopped = object.metadata.deletionTimestamp !== undefined || deployment.spec?.paused === true;
   const isRollout = !isStopped && !isResized(sets, limits.replicas);
   const created = (): ReplicaSet =>
     newReplicaSet(deployment, newestAnnotations(deployment, {}, revisions.old));
@@ -125,7 +125,7 @@ function planStatus(step: Step, nowMilliseconds: number): readonly DeploymentAct
     total: all.reduce((sum, set) => sum + sizeOf(set, sizes), 0),
   });
   const isDone = deployment.spec?.paused === true || (isRollout && isComplete(deployment, status));
-  const isDeleted = isSet(object.metadata, 'deletionTimestamp');
+  const isDeleted = object.metadata.deletionTimestamp !== undefined;
   const revision = creationError === null && newest !== null ? revisionText(step, newest) : undefined;
   return [
     ...statusChange(object, status, revision),
@@ -233,7 +233,7 @@ function statusChange(
   status: object,
   revision: string | undefined,
 ): readonly DeploymentAction[] {
-  const before = (object.metadata.annotations ?? {}) as Readonly<Record<string, string>>;
+  const before = object.metadata.annotations ?? {};
   const annotations = revision === undefined ? before : { ...before, [annotationNames.revision]: revision };
   if (isSameStatus(status, object.status) && isSame(annotations, before)) return [];
   const changed = { ...object, metadata: { ...object.metadata, annotations }, status };

@@ -3,14 +3,14 @@
  */
 
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
-import type { Deployment, ReplicaSet } from '../../api/schemas/generated/types/api-apps-v1.ts';
+import type { Deployment } from '../../api/schemas/generated/types/api-apps-v1.ts';
 import { isStopped } from '../../api/service-commands.ts';
 import { ApiError } from '../../api/status.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { runController } from '../../client/machinery/controller.ts';
-import { claimableBy, controlledBy } from '../../client/machinery/lookups.ts';
+import { claimableBy, controlledBy, ownerKeys } from '../../client/machinery/lookups.ts';
 import { openOwnWrites } from '../../client/machinery/own-writes.ts';
-import { controllerOf, hasOrphans, isControlledBy, ownersFor } from '../../client/machinery/ownership.ts';
+import { controllerOf, hasOrphans, isControlledBy } from '../../client/machinery/ownership.ts';
 import { hasEnded } from '../../client/machinery/pod-state.ts';
 import { eventRecorder } from '../../client/machinery/record-events.ts';
 import { keyOf, refIn, resources } from '../../client/object-ref.ts';
@@ -36,12 +36,7 @@ export function runDeployments(context: ControllerContext): void {
   const record = eventRecorder({ client, component: 'deployment-controller', clock, log });
   /** Why the ReplicaSet of a Deployment could not be created, by the Deployment's key. */
   const creationErrors = new Map<string, string>();
-  const keysOfSet = (set: ApiObject): readonly string[] => {
-    const { namespace = '' } = set.metadata;
-    const owner = controllerOf(set);
-    if (owner === null) return ownersFor(set, deployments.lister.inNamespace(namespace)).map(keyOf);
-    return owner.kind === 'Deployment' ? [keyOf({ metadata: { namespace, name: owner.name } })] : [];
-  };
+  const keysOfSet = ownerKeys('Deployment', deployments.lister);
   /**
    * Returns the Deployment to check when a pod changes. Only a Deployment with the strategy Recreate is
    * returned, because that strategy waits until all old pods have ended.
@@ -105,7 +100,7 @@ export function runDeployments(context: ControllerContext): void {
     const { namespace = '' } = deployment.metadata;
     const existing = await client.get(refIn(resources.replicaSets, { namespace, name: nameOf(write) }));
     const { spec, status } = deployment;
-    const { template = {} } = (existing as unknown as ReplicaSet).spec ?? {};
+    const { template = {} } = existing.spec ?? {};
     const isOwn =
       isControlledBy(existing, deployment) && isSameTemplate(template, spec?.template ?? {}, hashLabel);
     if (isOwn) throw new ApiError('Conflict', 'the informer does not show the new ReplicaSet yet');

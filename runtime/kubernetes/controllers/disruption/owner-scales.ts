@@ -1,6 +1,6 @@
 /** Finds out how many replicas the controllers of some pods want. (pkg/controller/disruption) */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { numberAt } from '../../api/objects/read-path.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { Scale } from '../../api/schemas/generated/types/api-autoscaling-v1.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { type DiscoveredResource, discoverResources } from '../../client/discover.ts';
 import type { Informer } from '../../client/machinery/informer.ts';
@@ -41,9 +41,9 @@ export function ownerScales(client: ApiClient, watched: Readonly<Record<string, 
       const uid = controllerOf(pod)?.uid;
       // Skip a pod without a controller: nobody would replace it, so it adds no replicas.
       if (uid === undefined || replicas.has(uid)) continue;
-      const owner = watchedOwner(pod) ?? (await askedScale(pod));
+      const owner: ObjectLike<Scale> | null = watchedOwner(pod) ?? (await askedScale(pod));
       if (owner === null) return `found no controllers for pod ${JSON.stringify(pod.metadata.name)}`;
-      replicas.set(owner.metadata.uid ?? '', numberAt(owner, 'spec', 'replicas'));
+      replicas.set(owner.metadata.uid ?? '', owner.spec?.replicas ?? 0);
     }
     return [...replicas.values()].reduce((sum, count) => sum + count, 0);
   };

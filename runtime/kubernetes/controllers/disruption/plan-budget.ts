@@ -4,7 +4,6 @@
 
 import { timeOf } from '../../../base/clock.ts';
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
-import { isSet } from '../../api/objects/read-path.ts';
 import type {
   PodDisruptionBudget,
   PodDisruptionBudgetSpec,
@@ -31,7 +30,7 @@ export const evictionMilliseconds = 120_000;
 
 export function planBudget(observed: ObservedBudget): readonly Write[] {
   const { budget } = observed;
-  if (budget === null || isSet(budget.metadata, 'deletionTimestamp')) return [];
+  if (budget === null || budget.metadata.deletionTimestamp !== undefined) return [];
   const status = statusOf({ ...observed, budget });
   if (isSameStatus(status, budget.status)) return [];
   const object = { ...budget, status };
@@ -46,7 +45,7 @@ function statusOf(observed: ObservedBudget & { readonly budget: ApiObject }): Po
     (pod) =>
       !hasEnded(pod) &&
       isReady(pod) &&
-      !isSet(pod.metadata, 'deletionTimestamp') &&
+      pod.metadata.deletionTimestamp === undefined &&
       disruptedPods[pod.metadata.name ?? ''] === undefined,
   ).length;
   const needed = neededOf(spec ?? {}, pods.length, scale);
@@ -96,13 +95,17 @@ type Evicted = Readonly<Record<string, string>>;
  * The pods that were evicted a short time ago, and still exist. The API server adds a pod to this list in the
  * budget's status when it allows the pod to be evicted.
  */
-function evictedOf(before: unknown, pods: readonly ApiObject[], nowMilliseconds: number): Evicted {
+function evictedOf(
+  before: Evicted | undefined,
+  pods: readonly ApiObject[],
+  nowMilliseconds: number,
+): Evicted {
   const existing = new Map(pods.map((pod) => [pod.metadata.name ?? '', pod]));
-  const kept = Object.entries((before ?? {}) as Evicted).filter(([name, time]) => {
+  const kept = Object.entries(before ?? {}).filter(([name, time]) => {
     const pod = existing.get(name);
     return (
       pod !== undefined &&
-      !isSet(pod.metadata, 'deletionTimestamp') &&
+      pod.metadata.deletionTimestamp === undefined &&
       Date.parse(time) + evictionMilliseconds > nowMilliseconds
     );
   });

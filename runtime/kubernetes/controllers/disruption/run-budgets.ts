@@ -76,7 +76,7 @@ export function runBudgets(context: ControllerContext): void {
         const kinds = found.flatMap((pod) => controllerOf(pod)?.kind ?? []);
         if (budget !== null && needsScale(budget) && kinds.some((kind) => !Object.hasOwn(scalable, kind)))
           return unwatchedMilliseconds;
-        const { disruptedPods } = (budget as unknown as PodDisruptionBudget | null)?.status ?? {};
+        const { disruptedPods } = budget?.status ?? {};
         return Object.keys(disruptedPods ?? {}).length === 0 ? null : evictionMilliseconds;
       },
     },

@@ -5,7 +5,6 @@
  */
 import { isIPv6 } from 'node:net';
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
-import { isSet } from '../../api/objects/read-path.ts';
 import type {
   Container,
   ObjectReference,
@@ -64,15 +63,14 @@ export function familiesOf(service: ObjectLike<Service>): readonly Family[] {
 /** Leaves out pods that have ended, those of `trivet run`, and pods without an address of this family. */
 export function podEndpoints(
   service: ApiObject,
-  pods: readonly ApiObject[],
+  pods: readonly ObjectLike<Pod>[],
   family: Family,
 ): readonly PodEndpoint[] {
   return pods
     .filter((pod) => selectsPod(service, pod) && !hasEnded(pod) && oneOffContainerOf(pod) === undefined)
-    .flatMap((object) => {
-      const pod = object as unknown as Pod;
+    .flatMap((pod) => {
       const address = addressesOf(pod).find((one) => isIPv6(one) === (family === 'IPv6'));
-      return address === undefined ? [] : [endpointOf(service, object, address)];
+      return address === undefined ? [] : [endpointOf(service, pod, address)];
     });
 }
 
@@ -87,11 +85,11 @@ function endpointOf(service: ApiObject, object: ObjectLike<Pod>, address: string
     nodeName: spec?.nodeName || null,
     hostname: hasName ? (spec?.hostname as string) : null,
     isServing: isReady(object),
-    isTerminating: isSet(object.metadata, 'deletionTimestamp'),
+    isTerminating: object.metadata.deletionTimestamp !== undefined,
   };
 }
 
-function addressesOf({ status }: Pod): readonly string[] {
+function addressesOf({ status }: ObjectLike<Pod>): readonly string[] {
   const all = (status?.podIPs ?? []).flatMap(({ ip }) => (ip ? [ip] : []));
   return all.length === 0 && status?.podIP ? [status.podIP] : all;
 }
@@ -100,17 +98,20 @@ function addressesOf({ status }: Pod): readonly string[] {
  * Returns the ports of the Service that this pod serves. A named target port can have a different number in
  * each pod. A pod that has no port of that name does not serve the Service's port.
  */
-function portsOf(service: ObjectLike<Service>, pod: ApiObject): readonly PodPort[] {
+function portsOf(service: ObjectLike<Service>, pod: ObjectLike<Pod>): readonly PodPort[] {
   const { ports = [] } = service.spec ?? {};
   return ports.flatMap((port) => {
-    const number = targetOf(port, pod as unknown as Pod);
+    const number = targetOf(port, pod);
     if (number === null) return [];
     const { name = '', protocol = 'TCP', appProtocol } = port;
     return [{ name, port: number, protocol, ...(appProtocol === undefined ? {} : { appProtocol }) }];
   });
 }
 
-function targetOf({ port, targetPort, protocol = 'TCP' }: ServicePort, { spec }: Pod): number | null {
+function targetOf(
+  { port, targetPort, protocol = 'TCP' }: ServicePort,
+  { spec }: ObjectLike<Pod>,
+): number | null {
   if (typeof targetPort !== 'string') return targetPort || port;
   const sidecars = (spec?.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always');
   const found = [...(spec?.containers ?? []), ...sidecars]

@@ -2,7 +2,7 @@
  * Writes the EndpointSlices of one Service. Each slice has endpoints of one address family with the same
  * ports. Slices of other controllers are left alone. (k8s.io/endpointslice/reconciler.go) Pure.
  */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import type {
   Endpoint,
   EndpointPort,
@@ -76,11 +76,11 @@ function planFamily(
   owner: SliceOwner,
   family: Family,
   wanted: readonly ServingEndpoint[],
-  existing: readonly ApiObject[],
+  existing: readonly ObjectLike<EndpointSlice>[],
 ): readonly Write[] {
   const packed = [...Map.groupBy(wanted, ({ ports }) => keyOfPorts(ports))].flatMap(([key, group]) => {
     const slices = existing.filter((slice) => keyOfPorts(portsOf(slice)) === key);
-    const before = slices.map((slice) => (slice as unknown as EndpointSlice).endpoints ?? []);
+    const before = slices.map((slice) => slice.endpoints ?? []);
     const endpoints = group.map(({ endpoint }) => endpoint);
     return packEndpoints(before, endpoints).map((own, index) => ({
       slice: slices[index] ?? null,
@@ -107,8 +107,8 @@ function keyOfPorts(ports: readonly EndpointPort[]): string {
   return texts.sort().join();
 }
 
-function portsOf(slice: ApiObject): readonly EndpointPort[] {
-  return (slice as unknown as EndpointSlice).ports ?? [];
+function portsOf(slice: ObjectLike<EndpointSlice>): readonly EndpointPort[] {
+  return slice.ports ?? [];
 }
 
 function updateOf(owner: SliceOwner, slice: ApiObject, content: Content): readonly Write[] {

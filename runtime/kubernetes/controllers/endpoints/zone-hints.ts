@@ -2,11 +2,12 @@
  * Distributes the ready endpoints of a Service with `service.kubernetes.io/topology-mode: Auto` over the
  * zones, in proportion to the processors of each zone. (k8s.io/endpointslice/topologycache) Pure.
  */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { stringAt } from '../../api/objects/read-path.ts';
+
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import { hasCondition } from '../../api/objects/object-state.ts';
 import { nanosOf } from '../../api/quantities.ts';
+import type { Node } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { Endpoint } from '../../api/schemas/generated/types/api-discovery-v1.ts';
-import { isReady } from '../../client/machinery/pod-state.ts';
 
 export const zoneLabel = 'topology.kubernetes.io/zone';
 /** No hints are given if an endpoint would get more than this multiple of its fair share of the traffic. */
@@ -14,19 +15,19 @@ const maxLoad = 1.2;
 
 export function wantsZoneHints({ metadata }: ApiObject): boolean {
   const mode =
-    stringAt(metadata, 'annotations', 'service.kubernetes.io/topology-aware-hints') ||
-    stringAt(metadata, 'annotations', 'service.kubernetes.io/topology-mode');
+    metadata.annotations?.['service.kubernetes.io/topology-aware-hints'] ||
+    (metadata.annotations?.['service.kubernetes.io/topology-mode'] ?? '');
   return mode === 'Auto' || mode === 'auto';
 }
 
 /**
  * Returns the number of CPUs of the ready nodes in each zone. Empty if a ready node has no zone or no CPU.
  */
-export function processorsByZone(nodes: readonly ApiObject[]): ReadonlyMap<string, number> {
+export function processorsByZone(nodes: readonly ObjectLike<Node>[]): ReadonlyMap<string, number> {
   const sums = new Map<string, number>();
-  for (const node of nodes.filter(isReady)) {
+  for (const node of nodes.filter((one) => hasCondition(one, 'Ready'))) {
     const zone = node.metadata.labels?.[zoneLabel] ?? '';
-    const nanos = Number(nanosOf(stringAt(node, 'status', 'allocatable', 'cpu') || '0'));
+    const nanos = Number(nanosOf(node.status?.allocatable?.cpu || '0'));
     if (zone === '' || nanos === 0) return new Map();
     sums.set(zone, (sums.get(zone) ?? 0) + nanos);
   }

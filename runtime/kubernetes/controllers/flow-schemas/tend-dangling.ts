@@ -4,8 +4,8 @@
  */
 
 import { timeOf } from '../../../base/clock.ts';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { isSet, listAt, stringAt } from '../../api/objects/read-path.ts';
+import type { ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { FlowSchema } from '../../api/schemas/generated/types/api-flowcontrol-v1.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { runController } from '../../client/machinery/controller.ts';
@@ -14,34 +14,27 @@ import { perform, type Write } from '../../client/writes.ts';
 
 export interface ObservedFlowSchema {
   /** Null if the FlowSchema was deleted. */
-  readonly schema: ApiObject | null;
+  readonly schema: ObjectLike<FlowSchema> | null;
   readonly hasLevel: boolean;
   /** As `metav1.Time`. */
   readonly now: string;
 }
 
-interface Condition {
-  readonly type: string;
-  readonly status?: string;
-  readonly reason?: string;
-  readonly message?: string;
-}
-
 const type = 'Dangling';
 
 export function planDangling({ schema, hasLevel, now }: ObservedFlowSchema): readonly Write[] {
-  if (schema === null || isSet(schema.metadata, 'deletionTimestamp')) return [];
+  if (schema === null || schema.metadata.deletionTimestamp !== undefined) return [];
   const subject = `This FlowSchema references the PriorityLevelConfiguration object named ${JSON.stringify(levelOf(schema))}`;
   const wanted = hasLevel
     ? { status: 'False', reason: 'Found', message: `${subject} and it exists` }
     : { status: 'True', reason: 'NotFound', message: `${subject} but there is no such object` };
-  const conditions = listAt(schema, 'status', 'conditions') as readonly Condition[];
+  const conditions = schema.status?.conditions ?? [];
   const known = conditions.find((one) => one.type === type);
   const { status, reason, message } = wanted;
   if (known?.status === status && known.reason === reason && known.message === message) return [];
   const others = conditions.filter((one) => one.type !== type);
   const condition = { type, status, lastTransitionTime: now, reason, message };
-  const object = { ...schema, status: { ...(schema.status as object), conditions: [...others, condition] } };
+  const object = { ...schema, status: { ...schema.status, conditions: [...others, condition] } };
   return [{ kind: 'update', of: resources.flowSchemas, object, subresource: 'status' }];
 }
 
@@ -76,6 +69,6 @@ export function runDangling(context: ControllerContext, client: ApiClient): void
   );
 }
 
-function levelOf(schema: ApiObject): string {
-  return stringAt(schema, 'spec', 'priorityLevelConfiguration', 'name');
+function levelOf(schema: ObjectLike<FlowSchema>): string {
+  return schema.spec?.priorityLevelConfiguration.name ?? '';
 }

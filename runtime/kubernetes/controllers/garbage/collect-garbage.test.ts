@@ -1,11 +1,10 @@
 import t, { type Test } from 'tap';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { listAt } from '../../api/objects/read-path.ts';
+import type { OwnerReference } from '../../api/schemas/generated/types/meta-v1.ts';
 import { resources } from '../../client/object-ref.ts';
 import { namespaceOf, runControllers } from '../testing/open-cluster.ts';
 import { openVirtualCluster, until } from '../testing/virtual-time.ts';
-
-type Owner = Readonly<Record<string, unknown>>;
 
 async function open(t: Test) {
   const cluster = await openVirtualCluster(t);
@@ -14,7 +13,11 @@ async function open(t: Test) {
   await client.create(resources.namespaces, namespaceOf('d'));
   await client.create(resources.namespaces, namespaceOf('e'));
   const ref = (name: string, namespace = 'd') => ({ ...resources.configMaps, namespace, name });
-  const make = (name: string, ownerReferences: readonly Owner[] = [], namespace = 'd'): Promise<ApiObject> =>
+  const make = (
+    name: string,
+    ownerReferences: readonly OwnerReference[] = [],
+    namespace = 'd',
+  ): Promise<ApiObject> =>
     client.create<unknown>(resources.configMaps, {
       kind: 'ConfigMap',
       apiVersion: 'v1',
@@ -24,7 +27,7 @@ async function open(t: Test) {
   return { ...cluster, warnings, ref, make, isGone };
 }
 
-function ownedBy({ metadata: { name, uid } }: ApiObject, more: object = {}): Owner {
+function ownedBy({ metadata: { name = '', uid = '' } }: ApiObject, more: object = {}): OwnerReference {
   return { apiVersion: 'v1', kind: 'ConfigMap', name, uid, ...more };
 }
 

@@ -5,6 +5,7 @@
 
 import { repeat } from '../../../base/repeat.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { isDeleted } from '../../api/objects/object-state.ts';
 import type { OwnerReference } from '../../api/schemas/generated/types/meta-v1.ts';
 import { ApiError } from '../../api/status.ts';
 import type { ApiClient } from '../../client/api-client.ts';
@@ -17,7 +18,6 @@ import { absentOwners } from './absent-owners.ts';
 import { type Monitors, openMonitors } from './monitors.ts';
 import {
   foreground,
-  isDeleted,
   isMeant,
   needsCheck,
   type OwnerGraph,

@@ -4,9 +4,10 @@
  * contain an owner, the owner's dependents must be checked, and the caller asks the server for the owner. The
  * graph uses no clock and sends no requests.
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { isSet, listAt, stringsAt } from '../../api/objects/read-path.ts';
+import { isDeleted } from '../../api/objects/object-state.ts';
 import type { OwnerReference } from '../../api/schemas/generated/types/meta-v1.ts';
 import type { DiscoveredResource } from '../../client/discover.ts';
 
@@ -29,16 +30,12 @@ export const foreground = 'foregroundDeletion';
 export const orphan = 'orphan';
 
 export function ownersOf({ metadata }: ApiObject): readonly OwnerReference[] {
-  return listAt(metadata, 'ownerReferences') as readonly OwnerReference[];
-}
-
-export function isDeleted({ metadata }: ApiObject): boolean {
-  return isSet(metadata, 'deletionTimestamp');
+  return metadata.ownerReferences ?? [];
 }
 
 /** Whether the object is being deleted and still has this finalizer. */
 export function waitsFor(object: ApiObject, finalizer: string): boolean {
-  return isDeleted(object) && stringsAt(object.metadata, 'finalizers').includes(finalizer);
+  return isDeleted(object) && (object.metadata.finalizers ?? []).includes(finalizer);
 }
 
 /**
@@ -47,8 +44,8 @@ export function waitsFor(object: ApiObject, finalizer: string): boolean {
  */
 export function isMeant(reference: OwnerReference, owner: GraphNode, dependent: ApiObject): boolean {
   const { namespace = '', name, uid } = owner.object.metadata;
-  const slash = (reference.apiVersion ?? '').indexOf('/');
-  const group = slash < 0 ? '' : (reference.apiVersion as string).slice(0, slash);
+  const slash = reference.apiVersion.indexOf('/');
+  const group = slash < 0 ? '' : reference.apiVersion.slice(0, slash);
   return (
     reference.uid === uid &&
     reference.name === name &&
@@ -127,5 +124,5 @@ function uidsOf(object: ApiObject): readonly string[] {
 
 /** The parts of an object that decide whether it must be checked again. */
 function stateOf(object: ApiObject) {
-  return [ownersOf(object), isDeleted(object), stringsAt(object.metadata, 'finalizers')];
+  return [ownersOf(object), isDeleted(object), object.metadata.finalizers ?? []];
 }

@@ -4,12 +4,13 @@
  * If its dependents are to be orphaned, their references to the object are removed.
  * (pkg/controller/garbagecollector) Pure.
  */
+
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { stringsAt } from '../../api/objects/read-path.ts';
+import { isDeleted } from '../../api/objects/object-state.ts';
 import type { OwnerReference } from '../../api/schemas/generated/types/meta-v1.ts';
 import { type ResourceName, refIn } from '../../client/object-ref.ts';
 import type { Write } from '../../client/writes.ts';
-import { foreground, type GraphNode, isDeleted, orphan, ownersOf, waitsFor } from './owner-graph.ts';
+import { foreground, type GraphNode, orphan, ownersOf, waitsFor } from './owner-graph.ts';
 
 export interface OwnerState {
   readonly reference: OwnerReference;
@@ -109,7 +110,7 @@ function removeInForeground(
  */
 function removeNow(of: ResourceName, live: ApiObject): Write {
   const { uid = '', resourceVersion = '' } = live.metadata;
-  const finalizers = stringsAt(live.metadata, 'finalizers');
+  const finalizers = live.metadata.finalizers ?? [];
   const propagation = finalizers.includes(orphan)
     ? 'Orphan'
     : finalizers.includes(foreground)
@@ -129,7 +130,7 @@ function ownerPatch(of: ResourceName, object: ApiObject, ownerReferences: readon
 }
 
 function withoutFinalizer(of: ResourceName, object: ApiObject, name: string): Write {
-  const finalizers = stringsAt(object.metadata, 'finalizers').filter((one) => one !== name);
+  const finalizers = (object.metadata.finalizers ?? []).filter((one) => one !== name);
   return metadataPatch(of, object, { finalizers });
 }
 

@@ -4,7 +4,6 @@
 
 import { backoff } from '../../../base/backoff.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { isSet } from '../../api/objects/read-path.ts';
 import type { JobSpec } from '../../api/schemas/generated/types/api-batch-v1.ts';
 import { hasEnded } from '../../client/machinery/pod-state.ts';
 import { surplusPods } from '../replica-sets/rank-pods.ts';
@@ -50,7 +49,7 @@ export function choosePods(facts: ChoiceFacts): PodChoice {
       remove: surplusPods({ pods: active, related: active, count: surplus, nowMilliseconds }),
       waitMilliseconds: null,
     };
-  const leaving = pods.filter((pod) => isSet(pod.metadata, 'deletionTimestamp') && !hasEnded(pod));
+  const leaving = pods.filter((pod) => pod.metadata.deletionTimestamp !== undefined && !hasEnded(pod));
   const blocked = podReplacementPolicy === 'Failed' ? leaving : [];
   const missing = Math.min(Math.max(0, wanted - active.length - blocked.length), roomForPods(job, active));
   if (missing === 0) return { create: [], remove: [], waitMilliseconds: null };

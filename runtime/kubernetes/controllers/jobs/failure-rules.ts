@@ -2,15 +2,14 @@
  * Applies `podFailurePolicy`: finds the rule for a failed pod. (pkg/controller/job/pod_failure_policy.go)
  * Pure.
  */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { listAt } from '../../api/objects/read-path.ts';
+import type { ObjectLike } from '../../api/objects/object-bytes.ts';
 import type {
   JobSpec,
   PodFailurePolicyOnExitCodesRequirement,
   PodFailurePolicyOnPodConditionsPattern,
   PodFailurePolicyRule,
 } from '../../api/schemas/generated/types/api-batch-v1.ts';
-import type { ContainerStatus, PodCondition } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { ContainerStatus, Pod, PodCondition } from '../../api/schemas/generated/types/api-core-v1.ts';
 
 export interface FailureVerdict {
   readonly action: 'Count' | 'FailIndex' | 'FailJob' | 'Ignore';
@@ -22,7 +21,7 @@ export interface FailureVerdict {
  * Decides whether and how the failure of a pod counts. The first rule that matches decides. If no rule
  * matches, the failure counts as usual.
  */
-export function decideFailure(pod: ApiObject, { podFailurePolicy }: Partial<JobSpec>): FailureVerdict {
+export function decideFailure(pod: ObjectLike<Pod>, { podFailurePolicy }: Partial<JobSpec>): FailureVerdict {
   for (const [index, rule] of (podFailurePolicy?.rules ?? []).entries()) {
     const what = matchRule(pod, rule);
     if (what === null) continue;
@@ -33,7 +32,10 @@ export function decideFailure(pod: ApiObject, { podFailurePolicy }: Partial<JobS
 }
 
 /** Returns the words that describe the match; null if the rule does not match. */
-function matchRule(pod: ApiObject, { onExitCodes, onPodConditions }: PodFailurePolicyRule): string | null {
+function matchRule(
+  pod: ObjectLike<Pod>,
+  { onExitCodes, onPodConditions }: PodFailurePolicyRule,
+): string | null {
   const { namespace = '', name = '' } = pod.metadata;
   if (onExitCodes) {
     const container = findByExitCode(pod, onExitCodes);
@@ -46,13 +48,10 @@ function matchRule(pod: ApiObject, { onExitCodes, onPodConditions }: PodFailureP
 }
 
 function findByExitCode(
-  pod: ApiObject,
+  pod: ObjectLike<Pod>,
   { containerName, operator, values }: PodFailurePolicyOnExitCodesRequirement,
 ): ContainerStatus | undefined {
-  const statuses = [
-    ...listAt(pod, 'status', 'containerStatuses'),
-    ...listAt(pod, 'status', 'initContainerStatuses'),
-  ] as readonly ContainerStatus[];
+  const statuses = [...(pod.status?.containerStatuses ?? []), ...(pod.status?.initContainerStatuses ?? [])];
   return statuses.find(({ name, state }) => {
     const code = state?.terminated?.exitCode ?? 0;
     // Containers that succeeded never match.
@@ -62,10 +61,10 @@ function findByExitCode(
 }
 
 function findCondition(
-  pod: ApiObject,
+  pod: ObjectLike<Pod>,
   patterns: readonly PodFailurePolicyOnPodConditionsPattern[],
 ): PodCondition | undefined {
-  const conditions = listAt(pod, 'status', 'conditions') as readonly PodCondition[];
+  const conditions = pod.status?.conditions ?? [];
   return conditions.find(({ type, status }) =>
     patterns.some((pattern) => pattern.type === type && pattern.status === status),
   );

@@ -1,6 +1,5 @@
 /** Deletes finished jobs after their time to live. (pkg/controller/ttlafterfinished) */
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
-import { isSet, listAt } from '../../api/objects/read-path.ts';
 import type { Job } from '../../api/schemas/generated/types/api-batch-v1.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { runController } from '../../client/machinery/controller.ts';
@@ -12,11 +11,9 @@ import { perform, type Write } from '../../client/writes.ts';
  * time to live.
  */
 export function removalDueIn(job: ObjectLike<Job> | null, nowMilliseconds: number): number | null {
-  if (job === null || isSet(job.metadata, 'deletionTimestamp')) return null;
+  if (job === null || job.metadata.deletionTimestamp !== undefined) return null;
   const { ttlSecondsAfterFinished: seconds } = job.spec ?? {};
-  const conditions = listAt(job, 'status', 'conditions') as NonNullable<
-    NonNullable<Job['status']>['conditions']
-  >;
+  const conditions = job.status?.conditions ?? [];
   const end = conditions.find(
     ({ type, status }) => (type === 'Complete' || type === 'Failed') && status === 'True',
   );
@@ -31,7 +28,7 @@ export function removalDueIn(job: ObjectLike<Job> | null, nowMilliseconds: numbe
  * Deletes the job only if it has not changed since it was read, because its time to live may have been
  * extended.
  */
-export function planJobRemoval(job: ApiObject | null, nowMilliseconds: number): readonly Write[] {
+export function planJobRemoval(job: ObjectLike<Job> | null, nowMilliseconds: number): readonly Write[] {
   if (job === null || removalDueIn(job, nowMilliseconds) !== 0) return [];
   const { uid = '', resourceVersion = '' } = job.metadata;
   const options = { uid, resourceVersion, propagation: 'Foreground' } as const;

@@ -1,8 +1,8 @@
 /** Describes the pods of a job: how they are made, and how they ended. (pkg/controller/job) Pure. */
+
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
-import { isSet, listAt, numberAt, stringAt } from '../../api/objects/read-path.ts';
 import type { Job, JobSpec } from '../../api/schemas/generated/types/api-batch-v1.ts';
-import type { Container, ContainerStatus, PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { Container, Pod, PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { notReadySinceMilliseconds } from '../../client/machinery/pod-state.ts';
 import { podOf } from '../workloads/make-pods.ts';
 
@@ -15,31 +15,31 @@ const failureCountKey = 'batch.kubernetes.io/job-index-failure-count';
 const indexVariable = 'JOB_COMPLETION_INDEX';
 
 export function isTracked({ metadata }: ApiObject): boolean {
-  return listAt(metadata, 'finalizers').includes(trackingFinalizer);
+  return (metadata.finalizers ?? []).includes(trackingFinalizer);
 }
 
 /** The index of a pod of an indexed job. Null if the pod has no index. */
-export function indexOf(pod: ApiObject): number | null {
-  const text = stringAt(pod.metadata, 'annotations', indexKey);
+export function indexOf(pod: ObjectLike<Pod>): number | null {
+  const text = pod.metadata.annotations?.[indexKey] ?? '';
   return /^\d{1,9}$/.test(text) ? Number(text) : null;
 }
 
-export function failuresBefore(pod: ApiObject): number {
-  return Number(stringAt(pod.metadata, 'annotations', failureCountKey)) || 0;
+export function failuresBefore(pod: ObjectLike<Pod>): number {
+  return Number(pod.metadata.annotations?.[failureCountKey] ?? '') || 0;
 }
 
-export function hasSucceeded(pod: ApiObject): boolean {
-  return stringAt(pod, 'status', 'phase') === 'Succeeded';
+export function hasSucceeded(pod: ObjectLike<Pod>): boolean {
+  return pod.status?.phase === 'Succeeded';
 }
 
 /**
  * Whether the pod counts as failed. That includes a deleted pod, because it may never reach the phase
  * `Failed`, for example if its node is lost. With `podReplacementPolicy: Failed`, only the phase counts.
  */
-export function hasFailed(pod: ApiObject, { podReplacementPolicy }: Partial<JobSpec>): boolean {
-  if (stringAt(pod, 'status', 'phase') === 'Failed') return true;
+export function hasFailed(pod: ObjectLike<Pod>, { podReplacementPolicy }: Partial<JobSpec>): boolean {
+  if (pod.status?.phase === 'Failed') return true;
   if (podReplacementPolicy === 'Failed') return false;
-  return isSet(pod.metadata, 'deletionTimestamp') && !hasSucceeded(pod);
+  return pod.metadata.deletionTimestamp !== undefined && !hasSucceeded(pod);
 }
 
 /**
@@ -47,22 +47,19 @@ export function hasFailed(pod: ApiObject, { podReplacementPolicy }: Partial<JobS
  * node refused to run the pod. The fallbacks are then, in this order: when the pod stopped being ready, when
  * it was deleted, and when it was created.
  */
-export function endedAtMilliseconds(pod: ApiObject): number {
-  const statuses = listAt(pod, 'status', 'containerStatuses') as readonly ContainerStatus[];
+export function endedAtMilliseconds(pod: ObjectLike<Pod>): number {
+  const statuses = pod.status?.containerStatuses ?? [];
   const ends = statuses.map(({ state }) => Date.parse(state?.terminated?.finishedAt ?? ''));
   const known = ends.filter((end) => !Number.isNaN(end));
   if (known.length > 0 && known.length === statuses.length) return Math.max(...known);
   const { deletionTimestamp, creationTimestamp = '' } = pod.metadata;
-  return notReadySinceMilliseconds(pod) ?? (Date.parse(String(deletionTimestamp ?? creationTimestamp)) || 0);
+  return notReadySinceMilliseconds(pod) ?? (Date.parse(deletionTimestamp ?? creationTimestamp) || 0);
 }
 
 /** The sum of the restarts of all containers, for pods that restart containers by themselves. */
-export function restartsOf(pod: ApiObject): number {
-  const statuses = [
-    ...listAt(pod, 'status', 'initContainerStatuses'),
-    ...listAt(pod, 'status', 'containerStatuses'),
-  ] as readonly object[];
-  return statuses.reduce((sum, status) => sum + numberAt(status, 'restartCount'), 0);
+export function restartsOf(pod: ObjectLike<Pod>): number {
+  const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
+  return statuses.reduce((sum, status) => sum + status.restartCount, 0);
 }
 
 /** @param index null for a job whose pods have no index */
@@ -70,7 +67,7 @@ export function jobPod(job: ObjectLike<Job>, index: number | null, failures: num
   const { template = {}, backoffLimitPerIndex } = job.spec ?? {};
   const pod = podOf(job, template);
   const { annotations = {}, labels = {} } = pod.metadata;
-  const finalizers = listAt(pod.metadata, 'finalizers');
+  const finalizers = pod.metadata.finalizers ?? [];
   const tracked = { ...pod.metadata, finalizers: [...finalizers, trackingFinalizer] };
   if (index === null) return { ...pod, metadata: tracked };
   const { name = '' } = job.metadata;
@@ -82,7 +79,7 @@ export function jobPod(job: ObjectLike<Job>, index: number | null, failures: num
       generateName: `${name}-${index}-`,
       labels: { ...labels, [indexKey]: String(index) },
       annotations: {
-        ...(annotations as object),
+        ...annotations,
         [indexKey]: String(index),
         ...(hasLimit ? { [failureCountKey]: String(failures) } : {}),
       },

@@ -4,9 +4,14 @@
  */
 
 import { timeOf } from '../../../base/clock.ts';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { isSet } from '../../api/objects/read-path.ts';
-import type { JobCondition, JobSpec, JobStatus } from '../../api/schemas/generated/types/api-batch-v1.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type {
+  Job,
+  JobCondition,
+  JobSpec,
+  JobStatus,
+} from '../../api/schemas/generated/types/api-batch-v1.ts';
+import { isFinished } from '../../apiserver/kinds/batch/job-conditions.ts';
 import { claimOwned } from '../../client/machinery/ownership.ts';
 import { hasEnded, isActive, isReady } from '../../client/machinery/pod-state.ts';
 import type { EventText } from '../../client/machinery/record-events.ts';
@@ -21,7 +26,7 @@ import { trackingFinalizer } from './job-pod.ts';
 
 export interface ObservedJob {
   /** null if it was deleted */
-  readonly job: ApiObject | null;
+  readonly job: ObjectLike<Job> | null;
   /** The pods that the job owns or may adopt. */
   readonly pods: readonly ApiObject[];
   readonly nowMilliseconds: number;
@@ -37,8 +42,8 @@ const ownName = 'kubernetes.io/job-controller';
 
 export function planJob({ job, pods, nowMilliseconds }: ObservedJob): readonly JobAction[] {
   if (job === null) return [];
-  const spec = ((job as { readonly spec?: unknown }).spec ?? {}) as Partial<JobSpec>;
-  const before = (job.status ?? {}) as JobStatus;
+  const spec: Partial<JobSpec> = job.spec ?? {};
+  const before = job.status ?? {};
   if ((spec.managedBy ?? ownName) !== ownName || isFinished(before)) return [];
   const { owned, writes } = claimOwned(job, resources.pods, pods);
   const active = owned.filter(isActive);
@@ -46,7 +51,7 @@ export function planJob({ job, pods, nowMilliseconds }: ObservedJob): readonly J
   const counts = countPods(spec, status, owned);
   const verdict = decideJob({ spec, status, counts, pods: owned, active, nowMilliseconds });
   const next = nextStatus({ spec, status, counts, verdict, pods: owned, active, nowMilliseconds });
-  const isDeleted = isSet(job.metadata, 'deletionTimestamp');
+  const isDeleted = job.metadata.deletionTimestamp !== undefined;
   const changes = choosePods({
     job,
     spec,
@@ -71,12 +76,6 @@ export function planJob({ job, pods, nowMilliseconds }: ObservedJob): readonly J
   ];
 }
 
-export function isFinished({ conditions }: JobStatus): boolean {
-  return (conditions ?? []).some(
-    ({ type, status }) => (type === 'Complete' || type === 'Failed') && status === 'True',
-  );
-}
-
 /** Sets the start time when the job is first allowed to run pods, and again when a suspended job resumes. */
 function withStart(status: JobStatus, { suspend }: Partial<JobSpec>, nowMilliseconds: number): JobStatus {
   const wasSuspended = conditionOf(status, 'Suspended')?.status === 'True';
@@ -95,7 +94,9 @@ interface NextStatus {
 }
 
 function nextStatus({ spec, status, counts, verdict, pods, active, nowMilliseconds }: NextStatus): JobStatus {
-  const terminating = pods.filter((pod) => isSet(pod.metadata, 'deletionTimestamp') && !hasEnded(pod)).length;
+  const terminating = pods.filter(
+    (pod) => pod.metadata.deletionTimestamp !== undefined && !hasEnded(pod),
+  ).length;
   const hasStopped = active.length + terminating === 0 && counts.isSettled;
   const final = verdict !== null && hasStopped ? finalOf(verdict) : null;
   const time = timeOf(nowMilliseconds);
@@ -181,8 +182,8 @@ function eventsOf(before: JobStatus, next: JobStatus): readonly EventText[] {
 /** Milliseconds until the job must be checked again even without a change; null for never. */
 export function nextCheckInMilliseconds({ job, pods, nowMilliseconds }: ObservedJob): number | null {
   if (job === null) return null;
-  const spec = ((job as { readonly spec?: unknown }).spec ?? {}) as Partial<JobSpec>;
-  const status = (job.status ?? {}) as JobStatus;
+  const spec: Partial<JobSpec> = job.spec ?? {};
+  const status = job.status ?? {};
   if (isFinished(status) || spec.suspend === true) return null;
   const active = pods.filter(isActive);
   const counts = countPods(spec, status, pods);

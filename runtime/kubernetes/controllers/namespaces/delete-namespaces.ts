@@ -2,6 +2,7 @@
 
 import { timeOf } from '../../../base/clock.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { isDeleted } from '../../api/objects/object-state.ts';
 import { ApiError } from '../../api/status.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
@@ -10,7 +11,6 @@ import { runController } from '../../client/machinery/controller.ts';
 import { keyOf, type ResourceName, resources } from '../../client/object-ref.ts';
 import {
   type Content,
-  isDeleted,
   type NamespaceAction,
   nextLookMilliseconds,
   type ObservedNamespace,
@@ -55,16 +55,12 @@ async function observe(
     const { group, version, resource: plural } = resource;
     const of: ResourceName = { group, version, resource: plural };
     const content = await contentOf(client, of, name);
-    const isDone = content === null || (content.failure === '' && content.items.every(isBeingDeleted));
+    const isDone = content === null || (content.failure === '' && content.items.every(isDeleted));
     if (isDone) failures.delete(indexKeyOf(of, name));
     if (content === null) continue;
     contents.push({ ...content, failure: content.failure || (failures.get(indexKeyOf(of, name)) ?? '') });
   }
   return { namespace, contents, stale: found.stale, now };
-}
-
-function isBeingDeleted({ metadata }: ApiObject): boolean {
-  return metadata.deletionTimestamp !== undefined;
 }
 
 /**

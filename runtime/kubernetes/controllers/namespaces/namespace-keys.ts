@@ -1,16 +1,8 @@
 /** Helpers for controllers that create an object in every namespace. Pure. */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { stringAt } from '../../api/objects/read-path.ts';
-
-/** The key of a namespace is its name. */
-export function namespaceKeys({ metadata }: ApiObject): readonly string[] {
-  return [metadata.name ?? ''];
-}
+import type { ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { Namespace } from '../../api/schemas/generated/types/api-core-v1.ts';
 
 /** Whether objects can be created in the namespace. False while it is being deleted. */
-export function isActive(namespace: ApiObject): boolean {
-  return (
-    stringAt(namespace, 'status', 'phase') !== 'Terminating' &&
-    stringAt(namespace.metadata, 'deletionTimestamp') === ''
-  );
+export function isActive(namespace: ObjectLike<Namespace>): boolean {
+  return namespace.status?.phase !== 'Terminating' && !namespace.metadata.deletionTimestamp;
 }

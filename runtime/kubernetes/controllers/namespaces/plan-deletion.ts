@@ -2,9 +2,10 @@
  * Plans the deletion of a namespace. First all objects in it are deleted, then the status reports what
  * remains, and in the end the finalizer is removed. (pkg/controller/namespace/deletion) Pure.
  */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { isSet, listAt, stringAt, stringsAt } from '../../api/objects/read-path.ts';
-import type { NamespaceCondition } from '../../api/schemas/generated/types/api-core-v1.ts';
+
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import { isDeleted } from '../../api/objects/object-state.ts';
+import type { Namespace, NamespaceCondition } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { ResourceName } from '../../client/object-ref.ts';
 
 /**
@@ -22,7 +23,7 @@ export interface Content {
 
 export interface ObservedNamespace {
   /** null if it was deleted */
-  readonly namespace: ApiObject | null;
+  readonly namespace: ObjectLike<Namespace> | null;
   /** Empty if the namespace is not being deleted. */
   readonly contents: readonly Content[];
   /** Group-versions of other API servers that do not answer now, as `GROUP/VERSION`. */
@@ -35,10 +36,6 @@ export type NamespaceAction =
   | { readonly kind: 'removeAll'; readonly of: ResourceName; readonly namespace: string }
   | { readonly kind: 'status'; readonly object: ApiObject }
   | { readonly kind: 'finalize'; readonly object: ApiObject };
-
-export function isDeleted({ metadata }: ApiObject): boolean {
-  return isSet(metadata, 'deletionTimestamp');
-}
 
 export function planNamespaceDeletion(observed: ObservedNamespace): readonly NamespaceAction[] {
   const { namespace, contents, stale, now } = observed;
@@ -72,19 +69,23 @@ function isFirstAttempt(observed: ObservedNamespace): boolean {
   return dueContents(observed).some((content) => isToRemove(content) && content.failure === '');
 }
 
-function finalize(namespace: ApiObject): readonly NamespaceAction[] {
-  const finalizers = stringsAt(namespace, 'spec', 'finalizers');
+function finalize(namespace: ObjectLike<Namespace>): readonly NamespaceAction[] {
+  const finalizers = namespace.spec?.finalizers ?? [];
   if (!finalizers.includes('kubernetes')) return [];
   const spec = {
-    ...(namespace.spec as object),
+    ...namespace.spec,
     finalizers: finalizers.filter((one) => one !== 'kubernetes').sort(),
   };
   return [{ kind: 'finalize', object: { ...namespace, spec } }];
 }
 
 /** @returns null if the conditions and the phase are up to date */
-function withConditions(namespace: ApiObject, observed: ObservedNamespace, now: string): ApiObject | null {
-  const before = listAt(namespace, 'status', 'conditions') as readonly NamespaceCondition[];
+function withConditions(
+  namespace: ObjectLike<Namespace>,
+  observed: ObservedNamespace,
+  now: string,
+): ApiObject | null {
+  const before = namespace.status?.conditions ?? [];
   const wanted = conditionsOf(observed);
   const next = wanted.map((condition) => {
     const old = before.find(({ type }) => type === condition.type);
@@ -95,10 +96,10 @@ function withConditions(namespace: ApiObject, observed: ObservedNamespace, now: 
     const old = before.find(({ type }) => type === condition.type);
     return old?.status === condition.status && old?.message === condition.message;
   });
-  const isTerminating = stringAt(namespace, 'status', 'phase') === 'Terminating';
+  const isTerminating = namespace.status?.phase === 'Terminating';
   if (isUnchanged && isTerminating) return null;
   const others = before.filter(({ type }) => !next.some((condition) => condition.type === type));
-  const status = { ...(namespace.status as object), phase: 'Terminating', conditions: [...others, ...next] };
+  const status = { ...namespace.status, phase: 'Terminating', conditions: [...others, ...next] };
   return { ...namespace, status };
 }
 
@@ -161,7 +162,7 @@ function conditionsOf({ contents, stale }: ObservedNamespace): readonly Namespac
 function finalizersOf(contents: readonly Content[]): string[] {
   const counts = new Map<string, number>();
   for (const { metadata } of contents.flatMap(({ items }) => items)) {
-    for (const name of stringsAt(metadata, 'finalizers')) counts.set(name, (counts.get(name) ?? 0) + 1);
+    for (const name of metadata.finalizers ?? []) counts.set(name, (counts.get(name) ?? 0) + 1);
   }
   return [...counts].map(([name, count]) => `${name} in ${count} resource instances`).sort();
 }
@@ -177,7 +178,6 @@ export function nextLookMilliseconds(observed: ObservedNamespace, nowMillisecond
   if (namespace === null || !isDeleted(namespace)) return null;
   if (contents.length === 0 && stale.length === 0) return null;
   if (isFirstAttempt(observed)) return 0;
-  const sinceSeconds =
-    (nowMilliseconds - Date.parse(stringAt(namespace.metadata, 'deletionTimestamp'))) / 1000;
+  const sinceSeconds = (nowMilliseconds - Date.parse(namespace.metadata.deletionTimestamp ?? '')) / 1000;
   return Math.min(Math.max(sinceSeconds / 4, 0.5), maxSeconds) * 1000;
 }

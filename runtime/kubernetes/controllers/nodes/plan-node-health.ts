@@ -2,9 +2,8 @@
  * If a node stopped responding, sets its conditions to Unknown. Deletes the Node of a member that has left
  * the cluster. Taints nodes according to their conditions. (pkg/controller/nodelifecycle) Pure.
  */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { booleanAt, isSet, listAt, stringAt } from '../../api/objects/read-path.ts';
-import type { NodeCondition, Taint } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { Node, NodeCondition, Taint } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { refIn, resources } from '../../client/object-ref.ts';
 import { removalOf, type Write } from '../../client/writes.ts';
 import { memberAnnotation, notReadyKey } from './node-object.ts';
@@ -12,7 +11,7 @@ import { leaseSeconds } from './plan-own-node.ts';
 
 export interface ObservedHealth {
   /** null if it was deleted */
-  readonly node: ApiObject | null;
+  readonly node: ObjectLike<Node> | null;
   /**
    * The cluster's member with the Node's name. 'none': there is no such member. 'unknown': the list of
    * members is not available now.
@@ -42,8 +41,8 @@ const graceMilliseconds = 180_000;
 
 export function planNodeHealth(observed: ObservedHealth): readonly Write[] {
   const { node, member } = observed;
-  if (node === null || isSet(node.metadata, 'deletionTimestamp')) return [];
-  const owner = stringAt(node.metadata, 'annotations', memberAnnotation);
+  if (node === null || node.metadata.deletionTimestamp !== undefined) return [];
+  const owner = node.metadata.annotations?.[memberAnnotation] ?? '';
   const isRemoved = owner !== '' && (member === 'none' || (member !== 'unknown' && member.id !== owner));
   if (isRemoved) return [removalOf(resources.nodes, node)];
   const conditions = isSilent(observed, owner !== '') ? silentConditions(node, observed.now) : null;
@@ -60,7 +59,7 @@ function isSilent({ member, silentMilliseconds }: ObservedHealth, isOfMember: bo
 const types = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure'] as const;
 
 /** @returns null if all conditions are Unknown already */
-function silentConditions(node: ApiObject, now: string): readonly NodeCondition[] | null {
+function silentConditions(node: ObjectLike<Node>, now: string): readonly NodeCondition[] | null {
   const before = conditionsOf(node);
   if (types.every((type) => before.find((one) => one.type === type)?.status === 'Unknown')) return null;
   const unknown = types.map((type): NodeCondition => {
@@ -70,13 +69,13 @@ function silentConditions(node: ApiObject, now: string): readonly NodeCondition[
       old === undefined
         ? ['NodeStatusNeverUpdated', 'Kubelet never posted node status.']
         : ['NodeStatusUnknown', 'Kubelet stopped posting node status.'];
-    const lastHeartbeatTime = old?.lastHeartbeatTime ?? stringAt(node.metadata, 'creationTimestamp');
+    const lastHeartbeatTime = old?.lastHeartbeatTime ?? node.metadata.creationTimestamp ?? '';
     return { type, status: 'Unknown', reason, message, lastHeartbeatTime, lastTransitionTime: now };
   });
   return [...before.filter(({ type }) => !(types as readonly string[]).includes(type)), ...unknown];
 }
 
-function statusPatch(node: ApiObject, conditions: readonly NodeCondition[]): Write {
+function statusPatch(node: ObjectLike<Node>, conditions: readonly NodeCondition[]): Write {
   const { resourceVersion } = node.metadata;
   const body = { metadata: { resourceVersion }, status: { conditions } };
   const ref = { ...refIn(resources.nodes, node.metadata), subresource: 'status' };
@@ -100,8 +99,11 @@ const ownKeys: ReadonlySet<string> = new Set([
 ]);
 
 /** Keeps all taints whose keys are not in `ownKeys`. Added taints come last. */
-function taintPatch(node: ApiObject, { now, member, hasOutage = false }: ObservedHealth): readonly Write[] {
-  const before = listAt(node, 'spec', 'taints') as readonly Taint[];
+function taintPatch(
+  node: ObjectLike<Node>,
+  { now, member, hasOutage = false }: ObservedHealth,
+): readonly Write[] {
+  const before = node.spec?.taints ?? [];
   const wanted = taintsOf(node, typeof member === 'object' ? member : { isOnline: true }).filter(
     ({ key, effect }) => !(hasOutage && key === unreachableKey && effect === 'NoExecute'),
   );
@@ -118,7 +120,7 @@ function taintPatch(node: ApiObject, { now, member, hasOutage = false }: Observe
 }
 
 function taintsOf(
-  node: ApiObject,
+  node: ObjectLike<Node>,
   { isOnline, isOutdated }: { readonly isOnline: boolean; readonly isOutdated?: boolean },
 ): readonly Taint[] {
   const conditions = conditionsOf(node);
@@ -127,7 +129,7 @@ function taintsOf(
   const pressures = conditions.flatMap(({ type, status }) =>
     status === 'True' && pressureKeys[type ?? ''] !== undefined ? [pressureKeys[type ?? ''] as string] : [],
   );
-  const cordoned = booleanAt(node, 'spec', 'unschedulable') === true ? [unschedulableKey] : [];
+  const cordoned = node.spec?.unschedulable === true ? [unschedulableKey] : [];
   // While an agent restarts, its Node stays ready, but it can start no new pods.
   const restarting = !isOnline && ready === 'True' ? [unreachableKey] : [];
   // The leader refuses the writes of such a member, so it could not report new pods.
@@ -141,6 +143,6 @@ function taintsOf(
   ];
 }
 
-function conditionsOf(node: ApiObject): readonly NodeCondition[] {
-  return listAt(node, 'status', 'conditions') as readonly NodeCondition[];
+function conditionsOf(node: ObjectLike<Node>): readonly NodeCondition[] {
+  return node.status?.conditions ?? [];
 }

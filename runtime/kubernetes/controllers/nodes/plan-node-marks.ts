@@ -5,8 +5,8 @@
 
 import * as z from 'zod';
 import { defineRecord } from '../../../base/records/record.ts';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { listAt } from '../../api/objects/read-path.ts';
+import type { ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { Node } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { decodeFromOrNull, entryFor } from '../../client/object-records.ts';
 import { refIn, resources } from '../../client/object-ref.ts';
 import type { Write } from '../../client/writes.ts';
@@ -29,7 +29,7 @@ export const appliedMarksRecord = defineRecord({
   whenDamaged: 'useEmpty',
 });
 
-export function planNodeMarks(node: ApiObject, wanted: NodeMarks = none): readonly Write[] {
+export function planNodeMarks(node: ObjectLike<Node>, wanted: NodeMarks = none): readonly Write[] {
   const applied = decodeFromOrNull(node, appliedMarksRecord) ?? none;
   const labels = Object.keys({ ...applied.labels, ...wanted.labels })
     .filter((key) => applied.labels[key] !== wanted.labels[key])
@@ -37,7 +37,7 @@ export function planNodeMarks(node: ApiObject, wanted: NodeMarks = none): readon
   const added = without(wanted.taints, applied.taints);
   const changed = [...added, ...without(applied.taints, wanted.taints)];
   if (labels.length === 0 && changed.length === 0) return [];
-  const present = listAt(node, 'spec', 'taints') as readonly Taint[];
+  const present = node.spec?.taints ?? [];
   const kept = present.filter((taint) => !changed.some((one) => isSameKind(one, taint)));
   const metadata = {
     resourceVersion: node.metadata.resourceVersion,

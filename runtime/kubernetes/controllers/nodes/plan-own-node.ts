@@ -4,9 +4,9 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { listAt, objectAt, stringAt } from '../../api/objects/read-path.ts';
-import type { NodeCondition } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import { hasCondition } from '../../api/objects/object-state.ts';
+import type { Node, NodeStatus } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { canonicalQuantity } from '../../api/schemas/quantity.ts';
 import { refIn, resources } from '../../client/object-ref.ts';
 import type { Write } from '../../client/writes.ts';
@@ -29,7 +29,7 @@ export const leaseSeconds = 720;
 export interface ObservedNode {
   readonly observation: NodeObservation;
   /** null if the Node does not exist */
-  readonly node: ApiObject | null;
+  readonly node: ObjectLike<Node> | null;
   /** Whether the agent has just started, and has not found its containers yet. Default: false. */
   readonly isResuming?: boolean;
   /** Milliseconds since 1970. */
@@ -50,10 +50,8 @@ export function planOwnNode({
   return [...report(observation, node, nowMilliseconds, now), ...describe(observation, node)];
 }
 
-function isReadyInBoot(node: ApiObject, bootId: string): boolean {
-  const conditions = listAt(node, 'status', 'conditions') as readonly NodeCondition[];
-  const isReady = conditions.some(({ type, status }) => type === 'Ready' && status === 'True');
-  return isReady && stringAt(node, 'status', 'nodeInfo', 'bootID') === bootId;
+function isReadyInBoot(node: ObjectLike<Node>, bootId: string): boolean {
+  return hasCondition(node, 'Ready') && (node.status?.nodeInfo?.bootID ?? '') === bootId;
 }
 
 /** Updates the labels and the annotations that the machine sets. All others are kept. */
@@ -62,7 +60,7 @@ function describe(observation: NodeObservation, { metadata }: ApiObject): readon
   const isLabelled = Object.entries(labels).every(([name, value]) => metadata.labels?.[name] === value);
   const annotations = annotationsOf(observation);
   const isOurs = Object.entries(annotations).every(
-    ([name, value]) => stringAt(metadata, 'annotations', name) === value,
+    ([name, value]) => (metadata.annotations?.[name] ?? '') === value,
   );
   if (isLabelled && isOurs) return [];
   const body = { metadata: { labels, annotations } };
@@ -71,21 +69,21 @@ function describe(observation: NodeObservation, { metadata }: ApiObject): readon
 
 function report(
   observation: NodeObservation,
-  node: ApiObject,
+  node: ObjectLike<Node>,
   nowMilliseconds: number,
   now: string,
 ): readonly Write[] {
-  const before = listAt(node, 'status', 'conditions') as readonly NodeCondition[];
+  const before = node.status?.conditions ?? [];
   const own = statusOf(observation, before, now);
   const status = {
-    ...objectAt(node, 'status'),
+    ...node.status,
     ...own,
     capacity: resourcesOf(node, 'capacity', own.capacity),
     allocatable: resourcesOf(node, 'allocatable', own.allocatable),
   };
   const last = before.find(({ type }) => type === 'Ready')?.lastHeartbeatTime ?? '';
   const isFresh = Math.abs(nowMilliseconds - Date.parse(last)) < statusMilliseconds;
-  if (isFresh && isDeepStrictEqual(withoutTimes(status), withoutTimes(objectAt(node, 'status')))) return [];
+  if (isFresh && isDeepStrictEqual(withoutTimes(status), withoutTimes(node.status ?? {}))) return [];
   const ref = { ...refIn(resources.nodes, node.metadata), subresource: 'status' };
   // The version keeps this patch from undoing a change of the extended resources that came in between.
   const metadata = { resourceVersion: node.metadata.resourceVersion };
@@ -97,14 +95,14 @@ function report(
  * capacity stay, and become allocatable. Other resources that the machine no longer has are removed.
  */
 function resourcesOf(
-  node: ApiObject,
+  node: ObjectLike<Node>,
   field: 'capacity' | 'allocatable',
   own: Readonly<Record<string, string>>,
 ) {
-  const before = objectAt(node, 'status', field);
+  const before = node.status?.[field] ?? {};
   return Object.fromEntries([
     ...Object.keys(before).map((name) => [name, null]),
-    ...Object.entries(objectAt(node, 'status', 'capacity')).filter(([name]) => name.includes('/')),
+    ...Object.entries(node.status?.capacity ?? {}).filter(([name]) => name.includes('/')),
     // The API stores `1000` as `1k`, which must not count as a change.
     ...Object.entries(own).map(([name, text]) => [
       name,
@@ -113,8 +111,8 @@ function resourcesOf(
   ]);
 }
 
-function withoutTimes(status: object) {
-  const conditions = listAt(status, 'conditions') as readonly NodeCondition[];
+function withoutTimes(status: Pick<NodeStatus, 'conditions'>) {
+  const conditions = status.conditions ?? [];
   const said = conditions.map(({ type, status, reason, message }) =>
     [type, status, reason, message].join('\0'),
   );
@@ -125,7 +123,7 @@ function withoutTimes(status: object) {
  * @param lease null if it does not exist
  * @param now as `metav1.MicroTime`
  */
-export function nodeLease(node: ApiObject, lease: ApiObject | null, now: string): ApiObject {
+export function nodeLease(node: ObjectLike<Node>, lease: ApiObject | null, now: string): ApiObject {
   const { name = '', uid = '' } = node.metadata;
   // The lease is deleted with its node.
   const ownerReferences = [{ apiVersion: 'v1', kind: 'Node', name, uid }];

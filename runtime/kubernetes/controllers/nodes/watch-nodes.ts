@@ -5,7 +5,8 @@
 
 import { timeOf } from '../../../base/clock.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { stringAt } from '../../api/objects/read-path.ts';
+import type { Lease } from '../../api/schemas/generated/types/api-coordination-v1.ts';
+import type { Node } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { runController } from '../../client/machinery/controller.ts';
 import type { Lister } from '../../client/machinery/object-index.ts';
@@ -62,7 +63,7 @@ export function runNodeHealth(context: ControllerContext, members: () => readonl
     if (all === null) return 'unknown';
     // A machine that has joined again after damage shares its name with its old entry.
     const named = all.filter((member) => member.name === name);
-    const owner = stringAt(nodes.lister.byKey(name), 'metadata', 'annotations', memberAnnotation);
+    const owner = nodes.lister.byKey(name)?.metadata.annotations?.[memberAnnotation] ?? '';
     return named.find(({ id }) => id === owner) ?? named[0] ?? 'none';
   };
   const isReminderDue = reminders(clock.now);
@@ -76,9 +77,7 @@ export function runNodeHealth(context: ControllerContext, members: () => readonl
         const node = nodes.lister.byKey(name);
         const lease = leases.lister.get(leaseNamespace, name);
         const silentMilliseconds =
-          node === null
-            ? silence.forget(name)
-            : silence.of(name, [heartbeatsOf(node), heartbeatsOf(lease)].join('/'));
+          node === null ? silence.forget(name) : silence.of(name, heartbeatsOf(node, lease));
         const isPaused = node !== null && isSilent(node) && hasOutage(node);
         return {
           node,
@@ -150,14 +149,9 @@ function zoneOf({ metadata }: ApiObject): string {
  * Returns the heartbeat timestamps, which only the node itself writes. Changes by others, such as a taint or
  * a label, do not show that the node is alive.
  */
-function heartbeatsOf(object: ApiObject | null): string {
-  if (object === null) return '';
-  if (object.kind === 'Lease')
-    return String((object.spec as { renewTime?: string } | undefined)?.renewTime ?? '');
-  const { conditions = [] } = (object.status ?? {}) as {
-    conditions?: readonly { lastHeartbeatTime?: string }[];
-  };
-  return conditions.map(({ lastHeartbeatTime = '' }) => lastHeartbeatTime).join();
+function heartbeatsOf({ status }: Node, lease: Lease | null): string {
+  const times = (status?.conditions ?? []).map(({ lastHeartbeatTime }) => lastHeartbeatTime);
+  return [...times, lease?.spec?.renewTime].join();
 }
 
 /**

@@ -4,8 +4,8 @@
  */
 
 import { addressIn, readAddressRange } from '../../../base/cluster-network.ts';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { stringsAt } from '../../api/objects/read-path.ts';
+import type { ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { Node } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { refIn, resources } from '../../client/object-ref.ts';
 import type { Write } from '../../client/writes.ts';
 
@@ -20,8 +20,8 @@ export interface PodNetwork {
 /** The number of IPv4 addresses that a node gets. */
 const addressesOfNode = 256;
 
-export function planPodRanges(nodes: readonly ApiObject[], network: PodNetwork): readonly Write[] {
-  const used = new Set(nodes.flatMap((node) => stringsAt(node, 'spec', 'podCIDRs')));
+export function planPodRanges(nodes: readonly ObjectLike<Node>[], network: PodNetwork): readonly Write[] {
+  const used = new Set(nodes.flatMap((node) => node.spec?.podCIDRs ?? []));
   const free = freeRanges(network, used);
   return nodes
     .filter((node) => !hasRanges(node))
@@ -33,8 +33,8 @@ export function planPodRanges(nodes: readonly ApiObject[], network: PodNetwork):
     });
 }
 
-function hasRanges(node: ApiObject): boolean {
-  return stringsAt(node, 'spec', 'podCIDRs').length > 0;
+function hasRanges(node: ObjectLike<Node>): boolean {
+  return (node.spec?.podCIDRs ?? []).length > 0;
 }
 
 /** Returns the unassigned ranges. The range with the number 0 is used last, because people avoid it. */

@@ -4,7 +4,6 @@
  */
 
 import { timeOf } from '../../../base/clock.ts';
-import { stringAt } from '../../api/objects/read-path.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { runController } from '../../client/machinery/controller.ts';
 import { resources } from '../../client/object-ref.ts';
@@ -23,7 +22,7 @@ export function runPodEnds(context: ControllerContext): void {
   /** Names of missing nodes that still have pods, each with the time at which it was first missing. */
   let missing: ReadonlyMap<string, number> = new Map();
   const observe = (): ObservedPods => {
-    const named = new Set(pods.lister.all().map((pod) => stringAt(pod, 'spec', 'nodeName')));
+    const named = new Set(pods.lister.all().map((pod) => pod.spec?.nodeName ?? ''));
     const nowMilliseconds = clock.now();
     const absent = [...named].filter((name) => name !== '' && nodes.lister.get('', name) === null);
     missing = new Map(absent.map((name) => [name, missing.get(name) ?? nowMilliseconds]));

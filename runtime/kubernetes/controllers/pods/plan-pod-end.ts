@@ -3,15 +3,17 @@
  * unscheduled or on an out-of-service node. Also deletes the oldest finished pods if there are more than
  * `maxFinishedPods`. (pkg/controller/podgc) Pure.
  */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { isSet, listAt, stringAt } from '../../api/objects/read-path.ts';
-import type { PodCondition, Taint } from '../../api/schemas/generated/types/api-core-v1.ts';
+
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import { hasCondition } from '../../api/objects/object-state.ts';
+import type { Node, Pod, PodCondition } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { hasEnded } from '../../client/machinery/pod-state.ts';
 import { refIn, resources } from '../../client/object-ref.ts';
 import type { Write } from '../../client/writes.ts';
 
 export interface ObservedPods {
-  readonly pods: readonly ApiObject[];
-  readonly nodes: readonly ApiObject[];
+  readonly pods: readonly ObjectLike<Pod>[];
+  readonly nodes: readonly ObjectLike<Node>[];
   /**
    * Names of nodes whose pods are deleted, because the nodes have been missing for `quarantineMilliseconds`
    * (`end-pods.ts`). A node that has been missing for less time may still register.
@@ -29,8 +31,8 @@ export function planPodEnd({ pods, nodes, gone, now }: ObservedPods): readonly W
   const ended = pods.filter(hasEnded).sort((a, b) => (createdAt(a) < createdAt(b) ? -1 : 1));
   const tooMany = new Set(ended.slice(0, Math.max(0, ended.length - maxFinishedPods)));
   return pods.flatMap((pod) => {
-    const node = stringAt(pod, 'spec', 'nodeName');
-    const isDeleted = isSet(pod.metadata, 'deletionTimestamp');
+    const node = pod.spec?.nodeName ?? '';
+    const isDeleted = pod.metadata.deletionTimestamp !== undefined;
     if (gone.has(node)) return removal(pod, orphaned(pod, now));
     if (isDeleted && (node === '' || unserved.has(node)))
       return removal(pod, hasEnded(pod) ? null : { phase: 'Failed' });
@@ -39,7 +41,7 @@ export function planPodEnd({ pods, nodes, gone, now }: ObservedPods): readonly W
 }
 
 /** @param status written before the pod is deleted; null for none */
-function removal(pod: ApiObject, status: object | null): readonly Write[] {
+function removal(pod: ObjectLike<Pod>, status: object | null): readonly Write[] {
   const ref = refIn(resources.pods, pod.metadata);
   const { uid = '' } = pod.metadata;
   const body = { metadata: { uid }, status };
@@ -50,7 +52,7 @@ function removal(pod: ApiObject, status: object | null): readonly Write[] {
   return [...told, { kind: 'remove', ref, options: { uid, graceSeconds: 0 } }];
 }
 
-function orphaned(pod: ApiObject, now: string): object | null {
+function orphaned(pod: ObjectLike<Pod>, now: string): object | null {
   if (hasEnded(pod)) return null;
   const condition: PodCondition = {
     type: 'DisruptionTarget',
@@ -62,23 +64,14 @@ function orphaned(pod: ApiObject, now: string): object | null {
   return { phase: 'Failed', conditions: [condition] };
 }
 
-function hasEnded(pod: ApiObject): boolean {
-  return ['Succeeded', 'Failed'].includes(stringAt(pod, 'status', 'phase'));
-}
-
 function createdAt({ metadata }: ApiObject): string {
-  return stringAt(metadata, 'creationTimestamp');
+  return metadata.creationTimestamp ?? '';
 }
 
 /**
  * Whether the node is not ready and has the taint `outOfService`. Users add this taint when no pod runs on
  * the node any more.
  */
-export function isOutOfService(node: ApiObject): boolean {
-  const isReady = (listAt(node, 'status', 'conditions') as readonly { type: string; status: string }[]).some(
-    ({ type, status }) => type === 'Ready' && status === 'True',
-  );
-  return (
-    !isReady && (listAt(node, 'spec', 'taints') as readonly Taint[]).some(({ key }) => key === outOfService)
-  );
+export function isOutOfService(node: ObjectLike<Node>): boolean {
+  return !hasCondition(node, 'Ready') && (node.spec?.taints ?? []).some(({ key }) => key === outOfService);
 }

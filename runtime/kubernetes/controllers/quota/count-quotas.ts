@@ -1,7 +1,6 @@
 /** Updates the status of resource quotas. A resource is watched only if a quota limits it. */
 import { isDeepStrictEqual } from 'node:util';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import type { ResourceQuota } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { GroupResource } from '../../api/status.ts';
 import { moreThan } from '../../apiserver/kinds/quota/amounts.ts';
 import { countsFor, isOnlyCounted, resourcesOfQuota, usageOf } from '../../apiserver/kinds/quota/usage.ts';
@@ -33,9 +32,7 @@ export function runQuotas(context: ControllerContext): void {
     const namespace = (next ?? old)?.metadata.namespace ?? '';
     for (const quota of quotas.lister.inNamespace(namespace)) {
       const usage = (object: ApiObject | null) =>
-        object !== null && countsFor(quota as unknown as ResourceQuota, of, object)
-          ? usageOf(of, object, clock.wallNow())
-          : {};
+        object !== null && countsFor(quota, of, object) ? usageOf(of, object, clock.wallNow()) : {};
       const hasFreed = Object.keys(moreThan(usage(old), usage(next))).length > 0;
       queue.addAfter(keyOf(quota) + (hasFreed || next === null ? '' : onlyRaising), gatherMilliseconds);
     }

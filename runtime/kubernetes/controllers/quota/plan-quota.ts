@@ -2,9 +2,9 @@
  * Computes the usage of a quota as a sum over the objects in its namespace. (pkg/controller/resourcequota)
  * Pure.
  */
+
 import { isDeepStrictEqual } from 'node:util';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { objectAt } from '../../api/objects/read-path.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import type { Quantities } from '../../api/quantities.ts';
 import type { ResourceQuota } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { GroupResource } from '../../api/status.ts';
@@ -21,7 +21,7 @@ export interface Counted {
 
 export interface ObservedQuota {
   /** null if it was deleted */
-  readonly quota: ApiObject | null;
+  readonly quota: ObjectLike<ResourceQuota> | null;
   readonly counted: readonly Counted[];
   /**
    * False if nothing was freed. A higher usage in the status then belongs to objects that admission has
@@ -38,23 +38,23 @@ export function planQuota({ quota, counted, mayLower, nowMilliseconds }: Observe
   const total = sumQuantities(
     counted.flatMap(({ of, objects }) =>
       objects
-        .filter((object) => countsFor(quota as unknown as ResourceQuota, of, object))
+        .filter((object) => countsFor(quota, of, object))
         .map((object) => usageOf(of, object, nowMilliseconds)),
     ),
   );
-  const before = objectAt(quota, 'status', 'used') as Quantities;
+  const before = quota.status?.used ?? {};
   const names = Object.keys(hard).sort();
   const charged = mayLower ? {} : moreThan(before, total);
   const used = Object.fromEntries(
     names.map((name) => [name, (name in charged ? before : total)[name] ?? '0']),
   );
   const status = { hard, used };
-  if (isDeepStrictEqual(status, { hard: objectAt(quota, 'status', 'hard'), used: before })) return [];
+  if (isDeepStrictEqual(status, { hard: quota.status?.hard ?? {}, used: before })) return [];
   return [
     { kind: 'update', of: resources.resourceQuotas, object: { ...quota, status }, subresource: 'status' },
   ];
 }
 
-export function limitsOf(quota: ApiObject): Quantities {
-  return objectAt(quota, 'spec', 'hard') as Quantities;
+export function limitsOf(quota: ObjectLike<ResourceQuota>): Quantities {
+  return quota.spec?.hard ?? {};
 }

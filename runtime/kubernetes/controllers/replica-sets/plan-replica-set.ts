@@ -5,14 +5,15 @@
 
 import { timeOf } from '../../../base/clock.ts';
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
-import { isSet, stringAt } from '../../api/objects/read-path.ts';
+import { isDeleted } from '../../api/objects/object-state.ts';
 import type {
   ReplicaSet,
   ReplicaSetCondition,
   ReplicaSetStatus,
 } from '../../api/schemas/generated/types/api-apps-v1.ts';
+import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { claimOwned, isControlledBy, matcherOf } from '../../client/machinery/ownership.ts';
-import { availableInMilliseconds, isActive, isReady } from '../../client/machinery/pod-state.ts';
+import { availableInMilliseconds, hasEnded, isActive, isReady } from '../../client/machinery/pod-state.ts';
 import { isSameStatus } from '../../client/machinery/status.ts';
 import { resources } from '../../client/object-ref.ts';
 import type { Write } from '../../client/writes.ts';
@@ -25,7 +26,7 @@ export interface ObservedReplicaSet {
   /** null if it was deleted */
   readonly set: ObjectLike<ReplicaSet> | null;
   /** The pods that the ReplicaSet owns or may adopt. */
-  readonly pods: readonly ApiObject[];
+  readonly pods: readonly ObjectLike<Pod>[];
   /** The active pods of all ReplicaSets of the same Deployment. */
   readonly related: readonly ApiObject[];
   readonly failure: PodFailure | null;
@@ -35,8 +36,8 @@ export interface ObservedReplicaSet {
 /** Trivet's own: the pod's machine is about to restart, so its ReplicaSet starts the replacement now. */
 export const replaceFirstAnnotation = 'trivet/replace-first';
 
-export function isReplacedFirst(pod: ApiObject): boolean {
-  return stringAt(pod, 'metadata', 'annotations', replaceFirstAnnotation) !== '';
+export function isReplacedFirst(pod: ObjectLike<Pod>): boolean {
+  return Boolean(pod.metadata.annotations?.[replaceFirstAnnotation]);
 }
 
 export function planReplicaSet({
@@ -48,11 +49,11 @@ export function planReplicaSet({
 }: ObservedReplicaSet): readonly PodAction[] {
   if (set === null) return [];
   const { owned, writes } = claimOwned(set, resources.pods, pods.filter(isActive));
-  const isDeleted = isSet(set.metadata, 'deletionTimestamp');
+
   const { spec } = set;
   const { replicas = 1 } = spec ?? {};
   const surge = replicas > 0 && owned.some(isReplacedFirst) ? 1 : 0;
-  const missing = isDeleted ? 0 : replicas + surge - owned.length;
+  const missing = isDeleted(set) ? 0 : replicas + surge - owned.length;
   const status = {
     ...statusOf(set, owned, { failure: missing === 0 ? null : failure, nowMilliseconds }),
     ...(set.kind === 'ReplicaSet' && {
@@ -71,11 +72,8 @@ export function planReplicaSet({
   ];
 }
 
-function isTerminating(pod: ApiObject): boolean {
-  return (
-    isSet(pod.metadata, 'deletionTimestamp') &&
-    !['Succeeded', 'Failed'].includes(stringAt(pod, 'status', 'phase'))
-  );
+function isTerminating(pod: ObjectLike<Pod>): boolean {
+  return isDeleted(pod) && !hasEnded(pod);
 }
 
 function statusWrite(owner: ApiObject, object: ApiObject): PodAction {

@@ -2,12 +2,12 @@
  * Chooses the pods that are deleted when a ReplicaSet has too many. Pods whose deletion matters least come
  * first. (pkg/controller/controller_utils.go, ActivePodsWithRanks) Pure.
  */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { listAt, numberAt, stringAt } from '../../api/objects/read-path.ts';
-import { readySinceMilliseconds } from '../../client/machinery/pod-state.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { nodeOf, readySinceMilliseconds } from '../../client/machinery/pod-state.ts';
 
 export interface SurplusOptions {
-  readonly pods: readonly ApiObject[];
+  readonly pods: readonly ObjectLike<Pod>[];
   /** How many of `pods` to delete. */
   readonly count: number;
   /** The active pods of all ReplicaSets of the same Deployment, including `pods`. */
@@ -33,20 +33,18 @@ const costAnnotation = 'controller.kubernetes.io/pod-deletion-cost';
  * Returns numbers that `compareRanks` compares one after the other. At the first difference, the pod with the
  * lower number is deleted first.
  */
-function ranksOf(pod: ApiObject, onSameNode: number, nowMilliseconds: number): readonly number[] {
+function ranksOf(pod: ObjectLike<Pod>, onSameNode: number, nowMilliseconds: number): readonly number[] {
   const readySince = readySinceMilliseconds(pod);
-  const restarts = (listAt(pod, 'status', 'containerStatuses') as readonly object[]).map((status) =>
-    numberAt(status, 'restartCount'),
-  );
+  const restarts = (pod.status?.containerStatuses ?? []).map((status) => status.restartCount);
   return [
     nodeOf(pod) === '' ? 0 : 1,
-    phases.indexOf(stringAt(pod, 'status', 'phase')),
+    phases.indexOf(pod.status?.phase ?? ''),
     readySince === null ? 0 : 1,
-    Number(stringAt(pod.metadata, 'annotations', costAnnotation)) || 0,
+    Number(pod.metadata.annotations?.[costAnnotation] ?? '') || 0,
     -onSameNode,
     readySince === null ? 0 : magnitude(nowMilliseconds - readySince),
     -Math.max(0, ...restarts),
-    magnitude(nowMilliseconds - (Date.parse(stringAt(pod.metadata, 'creationTimestamp')) || 0)),
+    magnitude(nowMilliseconds - (Date.parse(pod.metadata.creationTimestamp ?? '') || 0)),
   ];
 }
 
@@ -58,11 +56,7 @@ function magnitude(milliseconds: number): number {
   return Math.floor(Math.log2(Math.max(1, milliseconds / 1000)));
 }
 
-function compareRanks(a: readonly number[], b: readonly number[]): number {
+export function compareRanks(a: readonly number[], b: readonly number[]): number {
   const at = a.findIndex((rank, index) => rank !== b[index]);
   return at < 0 ? 0 : (a[at] as number) - (b[at] as number);
-}
-
-function nodeOf(pod: ApiObject): string {
-  return stringAt(pod, 'spec', 'nodeName');
 }

@@ -3,13 +3,11 @@
  * `plan-replica-set.ts` decides which pods to create and delete.
  */
 
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { numberAt } from '../../api/objects/read-path.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { runController } from '../../client/machinery/controller.ts';
-import { claimableBy, controlledBy } from '../../client/machinery/lookups.ts';
+import { claimableBy, controlledBy, ownerKeys } from '../../client/machinery/lookups.ts';
 import { openOwnWrites } from '../../client/machinery/own-writes.ts';
-import { controllerOf, hasOrphans, ownersFor } from '../../client/machinery/ownership.ts';
+import { controllerOf, hasOrphans } from '../../client/machinery/ownership.ts';
 import { isActive, nextAvailableInMilliseconds } from '../../client/machinery/pod-state.ts';
 import { eventRecorder } from '../../client/machinery/record-events.ts';
 import { keyOf, type ResourceName, refIn, resources } from '../../client/object-ref.ts';
@@ -53,12 +51,7 @@ function run(context: ControllerContext, { kind, resource, name, component }: Va
   const record = eventRecorder({ client, component, clock, log });
   const askAgain = (key: string): void => queue.addAfter(key, askAgainMilliseconds);
   const maker = podMaker({ writes, record, signal, gate: writerGateOf(context), askAgain });
-  const keysOfPod = (pod: ApiObject): readonly string[] => {
-    const { namespace = '' } = pod.metadata;
-    const owner = controllerOf(pod);
-    if (owner === null) return ownersFor(pod, sets.lister.inNamespace(namespace)).map(keyOf);
-    return owner.kind === kind ? [keyOf({ metadata: { namespace, name: owner.name } })] : [];
-  };
+
   const observe = async (key: string): Promise<ObservedReplicaSet> => {
     const known = sets.lister.byKey(key);
     const nowMilliseconds = clock.wallNow();
@@ -84,7 +77,7 @@ function run(context: ControllerContext, { kind, resource, name, component }: Va
       workers: 5,
       sources: [
         { informer: sets, keysOf: (set) => [keyOf(set)] },
-        { informer: pods, keysOf: keysOfPod },
+        { informer: pods, keysOf: ownerKeys(kind, sets.lister) },
       ],
       isCurrent: writes.areShown,
       observe,
@@ -93,7 +86,7 @@ function run(context: ControllerContext, { kind, resource, name, component }: Va
       againAfter: ({ set, pods: owned, nowMilliseconds }) =>
         set === null
           ? null
-          : nextAvailableInMilliseconds(owned, numberAt(set, 'spec', 'minReadySeconds'), nowMilliseconds),
+          : nextAvailableInMilliseconds(owned, set.spec?.minReadySeconds ?? 0, nowMilliseconds),
     },
     context,
   );

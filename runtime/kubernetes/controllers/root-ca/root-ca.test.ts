@@ -9,7 +9,7 @@ const namespace = (phase: string): ApiObject => ({
   metadata: { name: 'd' },
   status: { phase },
 });
-const configMap = (data: object, annotations: object): ApiObject => ({
+const configMap = (data: object, annotations: Record<string, string>): ApiObject => ({
   kind: 'ConfigMap',
   apiVersion: 'v1',
   metadata: { name: 'kube-root-ca.crt', namespace: 'd', annotations },

@@ -2,18 +2,19 @@
  * Writes the CA certificate of the API server into a ConfigMap in every namespace, so that pods can verify
  * the server. (pkg/controller/certificates/rootcacertpublisher)
  */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { objectAt, stringAt } from '../../api/objects/read-path.ts';
+
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { ConfigMap } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { runController } from '../../client/machinery/controller.ts';
-import { resources } from '../../client/object-ref.ts';
+import { keyOf, resources } from '../../client/object-ref.ts';
 import { perform, type Write } from '../../client/writes.ts';
-import { isActive, namespaceKeys } from '../namespaces/namespace-keys.ts';
+import { isActive } from '../namespaces/namespace-keys.ts';
 
 export interface ObservedRootCa {
   /** null if it was deleted */
   readonly namespace: ApiObject | null;
-  readonly configMap: ApiObject | null;
+  readonly configMap: ObjectLike<ConfigMap> | null;
   /** In PEM. */
   readonly certificate: string;
 }
@@ -33,10 +34,10 @@ export function planRootCa({ namespace, configMap, certificate }: ObservedRootCa
     return [{ kind: 'create', of: resources.configMaps, object }];
   }
   const { metadata } = configMap;
-  const known = objectAt(configMap, 'data');
+  const known = configMap.data ?? {};
   const isSame = Object.keys(known).length === 1 && known['ca.crt'] === certificate;
-  if (isSame && stringAt(metadata, 'annotations', descriptionKey) !== '') return [];
-  const next = { ...metadata, annotations: { ...objectAt(metadata, 'annotations'), ...annotations } };
+  if (isSame && metadata.annotations?.[descriptionKey]) return [];
+  const next = { ...metadata, annotations: { ...metadata.annotations, ...annotations } };
   return [{ kind: 'update', of: resources.configMaps, object: { ...configMap, metadata: next, data } }];
 }
 
@@ -52,7 +53,7 @@ export function runRootCa(context: ControllerContext, certificate: () => string)
     {
       name: 'root CA',
       sources: [
-        { informer: namespaces, keysOf: namespaceKeys },
+        { informer: namespaces, keysOf: (namespace) => [keyOf(namespace)] },
         {
           informer: configMaps,
           keysOf: ({ metadata }) => [metadata.namespace ?? ''],
@@ -66,7 +67,7 @@ export function runRootCa(context: ControllerContext, certificate: () => string)
       plan: planRootCa,
       act: (write: Write) => perform(client, write),
       regularly: {
-        keys: () => namespaces.lister.all().map(({ metadata }) => metadata.name ?? ''),
+        keys: () => namespaces.lister.all().map(keyOf),
         everyMilliseconds: lookAgainMilliseconds,
       },
     },

@@ -2,12 +2,13 @@
  * Creates the service account `default` in every namespace.
  * (pkg/controller/serviceaccount/serviceaccounts_controller.go)
  */
+
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { runController } from '../../client/machinery/controller.ts';
-import { resources } from '../../client/object-ref.ts';
+import { keyOf, resources } from '../../client/object-ref.ts';
 import { perform, type Write } from '../../client/writes.ts';
-import { isActive, namespaceKeys } from '../namespaces/namespace-keys.ts';
+import { isActive } from '../namespaces/namespace-keys.ts';
 
 export interface ObservedAccounts {
   /** null if it was deleted */
@@ -32,7 +33,7 @@ export function runDefaultAccounts(context: ControllerContext): void {
     {
       name: 'service accounts',
       sources: [
-        { informer: namespaces, keysOf: namespaceKeys },
+        { informer: namespaces, keysOf: (namespace) => [keyOf(namespace)] },
         {
           informer: accounts,
           keysOf: ({ metadata }) => (metadata.name === name ? [metadata.namespace ?? ''] : []),

@@ -15,7 +15,7 @@ const tokens = {
   isOver: (token: string): boolean => token === 'over',
 };
 
-function secretOf(annotations: object, data: object = {}): ApiObject {
+function secretOf(annotations: Record<string, string>, data: object = {}): ApiObject {
   const metadata = { name: 's', namespace: 'd', uid: 'u', annotations };
   return { kind: 'Secret', apiVersion: 'v1', metadata, type, data };
 }

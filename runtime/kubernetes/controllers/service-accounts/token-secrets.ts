@@ -2,8 +2,8 @@
  * Fills Secrets of the type service-account-token with a token, and deletes them with their account.
  * (pkg/controller/serviceaccount/tokens_controller.go)
  */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { isSet, objectAt, stringAt } from '../../api/objects/read-path.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { Secret } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { runController } from '../../client/machinery/controller.ts';
 import { keyOf, refIn, resources } from '../../client/object-ref.ts';
@@ -18,7 +18,7 @@ export interface AccountTokens {
 
 export interface ObservedToken {
   /** null if it was deleted */
-  readonly secret: ApiObject | null;
+  readonly secret: ObjectLike<Secret> | null;
   /** The account as the server has it now. */
   readonly account: ApiObject | null;
   /** The cluster's CA certificate, in PEM. */
@@ -31,24 +31,23 @@ const uidKey = 'kubernetes.io/service-account.uid';
 const type = 'kubernetes.io/service-account-token';
 
 export function planTokenSecret({ secret, account, certificate, tokens }: ObservedToken): readonly Write[] {
-  if (secret === null || stringAt(secret, 'type') !== type || isSet(secret.metadata, 'deletionTimestamp'))
-    return [];
-  const wanted = stringAt(secret.metadata, 'annotations', uidKey);
+  if (secret === null || secret.type !== type || secret.metadata.deletionTimestamp !== undefined) return [];
+  const wanted = secret.metadata.annotations?.[uidKey] ?? '';
   const isOwned = account !== null && (wanted === '' || wanted === account.metadata.uid);
   if (!isOwned) return [removalOf(resources.secrets, secret)];
   const { name = '', namespace = '' } = secret.metadata;
-  const data = objectAt(secret, 'data');
+  const data = secret.data ?? {};
   const encode = (text: string): string => Buffer.from(text).toString('base64');
   const ca = encode(certificate);
-  const token = Buffer.from(stringAt(data, 'token'), 'base64').toString();
+  const token = Buffer.from(data.token ?? '', 'base64').toString();
   const missing = {
     ...(certificate !== '' && data['ca.crt'] !== ca ? { 'ca.crt': ca } : {}),
-    ...(stringAt(data, 'namespace') === '' ? { namespace: encode(namespace) } : {}),
+    ...(!data.namespace ? { namespace: encode(namespace) } : {}),
     ...(token === '' || tokens.isOver(token) ? { token: encode(tokens.sign(account, name)) } : {}),
   };
   const uid = account.metadata.uid as string;
   if (Object.keys(missing).length === 0 && wanted === uid) return [];
-  const annotations = { ...objectAt(secret.metadata, 'annotations'), [uidKey]: uid };
+  const annotations = { ...secret.metadata.annotations, [uidKey]: uid };
   const object = { ...secret, metadata: { ...secret.metadata, annotations }, data: { ...data, ...missing } };
   return [{ kind: 'update', of: resources.secrets, object }];
 }
@@ -66,7 +65,7 @@ export function runTokenSecrets(
   const { manager, informers } = context;
   const secrets = informers.of(resources.secrets, { fieldSelector: `type=${type}` });
   const accounts = informers.of(resources.serviceAccounts);
-  const accountOf = ({ metadata }: ApiObject): string => stringAt(metadata, 'annotations', nameKey);
+  const accountOf = ({ metadata }: ApiObject): string => metadata.annotations?.[nameKey] ?? '';
   const secretsOf = ({ metadata }: ApiObject): readonly string[] =>
     secrets.lister
       .inNamespace(metadata.namespace ?? '')

@@ -5,9 +5,8 @@
 
 import { ipv6Ranges } from '../../../base/cluster-network.ts';
 import { familyOf } from '../../../base/ip-address.ts';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { objectAt, stringsAt } from '../../api/objects/read-path.ts';
-import type { ServiceCIDR } from '../../api/schemas/generated/types/api-networking-v1.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { IPAddress, ServiceCIDR } from '../../api/schemas/generated/types/api-networking-v1.ts';
 import { isSame } from '../../apiserver/kinds/meta/field-checks.ts';
 import { resources } from '../../client/object-ref.ts';
 import { removalOf, type Write } from '../../client/writes.ts';
@@ -20,7 +19,7 @@ const manager = 'ipallocator.k8s.io';
 
 export interface ObservedAddress {
   readonly ip: string;
-  readonly address: ApiObject | null;
+  readonly address: ObjectLike<IPAddress> | null;
   /** The Service that has this cluster IP. */
   readonly service: ApiObject | null;
 }
@@ -35,7 +34,7 @@ export function planIpAddress({ ip, address, service }: ObservedAddress): readon
   if (address !== null) {
     const isStale =
       address.metadata.labels?.[managerLabel] === manager &&
-      !isSame(objectAt(address, 'spec', 'parentRef'), parentRef);
+      !isSame(address.spec?.parentRef ?? {}, parentRef);
     return isStale && !address.metadata.deletionTimestamp ? [removalOf(of, address)] : [];
   }
   if (parentRef === null) return [];
@@ -48,7 +47,7 @@ export function planIpAddress({ ip, address, service }: ObservedAddress): readon
 
 export interface ObservedCidr {
   readonly name: string;
-  readonly cidr: ApiObject | null;
+  readonly cidr: ObjectLike<ServiceCIDR> | null;
   /** The cluster's IPv4 range for Services; null while it is not chosen. */
   readonly range: string | null;
   /** As `metav1.Time`. */
@@ -71,15 +70,15 @@ export function planServiceCidr({ name, cidr, range, now }: ObservedCidr): reado
     isUsed: () => false,
   });
   if (finalizing.length > 0 || cidr.metadata.deletionTimestamp) return finalizing;
-  const isRouted = stringsAt(cidr, 'spec', 'cidrs').includes(range);
+  const isRouted = (cidr.spec?.cidrs ?? []).includes(range);
   if (isDefault && !isRouted) return [removalOf(of, cidr)];
   // A default ServiceCIDR that lists only IPv4 gets the range for IPv6 too.
-  if (isDefault && stringsAt(cidr, 'spec', 'cidrs').length === 1)
+  if (isDefault && (cidr.spec?.cidrs ?? []).length === 1)
     return [{ kind: 'update', of, object: { ...cidr, spec } }];
   const wanted = isRouted
     ? { status: 'True', reason: '', message: 'Kubernetes Service CIDR is ready' }
     : { status: 'False', reason: 'NotRouted', message: `Services get addresses only from ${range}` };
-  const known = (cidr as ServiceCIDR).status?.conditions ?? [];
+  const known = cidr.status?.conditions ?? [];
   if (known.some(({ type, status }) => type === 'Ready' && status === wanted.status)) return [];
   const conditions = [
     ...known.filter(({ type }) => type !== 'Ready'),

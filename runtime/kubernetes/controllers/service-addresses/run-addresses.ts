@@ -1,8 +1,9 @@
 /** Connects `plan-addresses.ts` to the API. */
+
 import { timeOf } from '../../../base/clock.ts';
 import { canonicalForm } from '../../../base/ip-address.ts';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { stringsAt } from '../../api/objects/read-path.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { Service } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { runController } from '../../client/machinery/controller.ts';
@@ -61,8 +62,6 @@ export function runServiceAddresses(
   );
 }
 
-function clusterIpsOf(service: ApiObject | null): readonly string[] {
-  return stringsAt(service, 'spec', 'clusterIPs')
-    .filter((ip) => ip !== 'None')
-    .map(canonicalForm);
+function clusterIpsOf(service: ObjectLike<Service> | null): readonly string[] {
+  return (service?.spec?.clusterIPs ?? []).filter((ip) => ip !== 'None').map(canonicalForm);
 }

@@ -5,12 +5,12 @@
  * (pkg/controller/statefulset/stateful_set_utils.go) Pure.
  */
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { isSet } from '../../api/objects/read-path.ts';
 import type { OwnerReference } from '../../api/schemas/generated/types/meta-v1.ts';
 import { isSame } from '../../apiserver/kinds/meta/field-checks.ts';
 import { referenceTo } from '../../client/machinery/ownership.ts';
 import { resources } from '../../client/object-ref.ts';
 import type { Write } from '../../client/writes.ts';
+import { ownersOf } from '../garbage/owner-graph.ts';
 import { ordinalOf, specOf } from './stateful-pod.ts';
 
 export interface ObservedClaims {
@@ -28,7 +28,7 @@ export function planClaimOwners({ set, pods, surplus, claims }: ObservedClaims):
   const byName = new Map(pods.map((pod) => [pod.metadata.name, pod]));
   return [...claims.values()].flatMap((claim): readonly Write[] => {
     const podName = podNameOf(set, claim);
-    if (podName === null || isSet(claim.metadata, 'deletionTimestamp')) return [];
+    if (podName === null || claim.metadata.deletionTimestamp !== undefined) return [];
     const pod = byName.get(podName);
     // A claim without a pod gets no new owner. But if the policy retains claims, the StatefulSet must still
     // be removed from the claim's owners.
@@ -50,9 +50,7 @@ export function planClaimOwners({ set, pods, surplus, claims }: ObservedClaims):
         : [{ ...referenceTo(owner), blockOwnerDeletion: owner === set }];
     if (isSame(own, wanted)) return [];
     const metadata = { ...claim.metadata, ownerReferences: [...others, ...wanted] };
-    return [
-      { kind: 'update', of: resources.persistentVolumeClaims, object: { ...claim, metadata } as ApiObject },
-    ];
+    return [{ kind: 'update', of: resources.persistentVolumeClaims, object: { ...claim, metadata } }];
   });
 }
 
@@ -62,7 +60,7 @@ export function planClaimOwners({ set, pods, surplus, claims }: ObservedClaims):
  */
 export function isDoomed(claim: ApiObject, podName: string): boolean {
   const isOfOldPod = ownersOf(claim).some(({ kind, name }) => kind === 'Pod' && name === podName);
-  return isSet(claim.metadata, 'deletionTimestamp') || (isOfOldPod && ownersOf(claim).length === 1);
+  return claim.metadata.deletionTimestamp !== undefined || (isOfOldPod && ownersOf(claim).length === 1);
 }
 
 /** Returns the name of the pod for which the StatefulSet makes this claim; null for other claims. */
@@ -73,8 +71,4 @@ export function podNameOf(set: ApiObject, claim: ApiObject): string | null {
     .filter((prefix) => name.startsWith(prefix))
     .map((prefix) => name.slice(prefix.length));
   return names.find((one) => ordinalOf(set, { ...claim, metadata: { name: one } }) >= 0) ?? null;
-}
-
-function ownersOf({ metadata }: ApiObject): readonly OwnerReference[] {
-  return (metadata.ownerReferences ?? []) as readonly OwnerReference[];
 }

@@ -3,9 +3,9 @@
  * from the highest ordinal down. (pkg/controller/statefulset/stateful_set_control.go) Pure.
  */
 
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { isSet, stringAt } from '../../api/objects/read-path.ts';
-import type { StatefulSetStatus } from '../../api/schemas/generated/types/api-apps-v1.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { StatefulSet, StatefulSetStatus } from '../../api/schemas/generated/types/api-apps-v1.ts';
+import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { claimOwned } from '../../client/machinery/ownership.ts';
 import { availableInMilliseconds, hasEnded, isReady } from '../../client/machinery/pod-state.ts';
 import type { EventText } from '../../client/machinery/record-events.ts';
@@ -19,9 +19,9 @@ import { claimsOf, ordinalOf, specOf, statefulPod } from './stateful-pod.ts';
 
 export interface ObservedStatefulSet {
   /** null if it was deleted */
-  readonly set: ApiObject | null;
+  readonly set: ObjectLike<StatefulSet> | null;
   /** The pods and revisions that the StatefulSet owns or may adopt. */
-  readonly pods: readonly ApiObject[];
+  readonly pods: readonly ObjectLike<Pod>[];
   readonly revisions: readonly ApiObject[];
   /** The volume claims in the namespace, by name. */
   readonly claims: ReadonlyMap<string, ApiObject>;
@@ -35,7 +35,7 @@ export interface SetAction {
 }
 
 interface Facts extends ObservedStatefulSet {
-  readonly set: ApiObject;
+  readonly set: ObjectLike<StatefulSet>;
   /** The revision of the current template. */
   readonly update: ApiObject;
   /** The revision of pods that were not updated yet. */
@@ -52,7 +52,7 @@ interface Facts extends ObservedStatefulSet {
 
 export function planStatefulSet(observed: ObservedStatefulSet): readonly SetAction[] {
   const { set } = observed;
-  if (set === null || isSet(set.metadata, 'deletionTimestamp')) return [];
+  if (set === null || set.metadata.deletionTimestamp !== undefined) return [];
   const pods = claimOwned(set, resources.pods, observed.pods);
   const owned = claimOwned(set, resources.controllerRevisions, observed.revisions);
   const revisions = findRevisions(set, owned.owned);
@@ -88,7 +88,7 @@ export function planStatefulSet(observed: ObservedStatefulSet): readonly SetActi
 }
 
 function factsOf(
-  observed: ObservedStatefulSet & { readonly set: ApiObject },
+  observed: ObservedStatefulSet & { readonly set: ObjectLike<StatefulSet> },
   update: ApiObject,
   revisions: readonly ApiObject[],
 ): Facts {
@@ -97,7 +97,7 @@ function factsOf(
   const start = ordinals?.start ?? 0;
   const byOrdinal = new Map(pods.map((pod) => [ordinalOf(set, pod), pod]));
   const isWanted = (ordinal: number): boolean => ordinal >= start && ordinal < start + replicas;
-  const known = stringAt(set, 'status', 'currentRevision');
+  const known = set.status?.currentRevision ?? '';
   return {
     ...observed,
     update,
@@ -132,22 +132,22 @@ function planPods(facts: Facts): readonly SetAction[] {
     // In an ordered set, an unhealthy pod is not deleted while a pod with a lower ordinal is unhealthy too.
     // The unhealthy pods may have the only copies of the application's data.
     if (isOrdered && !isAvailable(facts, pod) && pod !== lowestUnhealthy) return actions;
-    if (!isSet(pod.metadata, 'deletionTimestamp')) actions.push(deletionOf(set, pod));
+    if (pod.metadata.deletionTimestamp === undefined) actions.push(deletionOf(set, pod));
     if (isOrdered) return actions;
   }
   return actions.length > 0 ? actions : planUpdate(facts);
 }
 
 /** Creates a missing pod with its claims. Deletes a pod that has ended, so that the next plan replaces it. */
-function planReplica(facts: Facts, ordinal: number, pod: ApiObject | null): readonly SetAction[] {
+function planReplica(facts: Facts, ordinal: number, pod: ObjectLike<Pod> | null): readonly SetAction[] {
   const { set, claims } = facts;
   if (pod !== null) {
-    if (isSet(pod.metadata, 'deletionTimestamp')) return [];
+    if (pod.metadata.deletionTimestamp !== undefined) return [];
     // Create missing claims again: a pending pod whose claim was deleted could never start.
-    if (stringAt(pod, 'status', 'phase') === 'Pending') return createClaims(facts, pod.metadata.name ?? '');
+    if (pod.status?.phase === 'Pending') return createClaims(facts, pod.metadata.name ?? '');
     if (!hasEnded(pod)) return [];
     const reason = 'RecreatingFailedPod';
-    const message = `StatefulSet ${set.metadata.namespace}/${set.metadata.name} is recreating ${stringAt(pod, 'status', 'phase')} Pod ${pod.metadata.name}`;
+    const message = `StatefulSet ${set.metadata.namespace}/${set.metadata.name} is recreating ${pod.status?.phase ?? ''} Pod ${pod.metadata.name}`;
     return [{ ...deletionOf(set, pod), event: { type: 'Warning', reason, message } }];
   }
   const made = statefulPod(set, ordinal, revisionFor(facts, ordinal));
@@ -177,7 +177,7 @@ function created(message: string): EventText {
   return { type: 'Normal', reason: 'SuccessfulCreate', message };
 }
 
-function deletionOf(set: ApiObject, pod: ApiObject): SetAction {
+function deletionOf(set: ObjectLike<StatefulSet>, pod: ObjectLike<Pod>): SetAction {
   const message = `delete Pod ${pod.metadata.name} in StatefulSet ${set.metadata.name} successful`;
   const event: EventText = { type: 'Normal', reason: 'SuccessfulDelete', message };
   return { owner: set, write: removalOf(resources.pods, pod), event };
@@ -200,17 +200,18 @@ function planUpdate(facts: Facts): readonly SetAction[] {
   if (updateStrategy?.type === 'OnDelete' || wanted.length < (specOf(set).replicas ?? 1)) return [];
   for (let index = wanted.length - 1; index >= (updateStrategy?.rollingUpdate?.partition ?? 0); index -= 1) {
     const pod = wanted[index] ?? null;
-    if (pod === null || isSet(pod.metadata, 'deletionTimestamp')) return [];
+    if (pod === null || pod.metadata.deletionTimestamp !== undefined) return [];
     if (revisionOf(pod) !== update.metadata.name) return [deletionOf(set, pod)];
     if (!isAvailable(facts, pod)) return [];
   }
   return [];
 }
 
-function isAvailable({ set, nowMilliseconds }: Facts, pod: ApiObject): boolean {
+function isAvailable({ set, nowMilliseconds }: Facts, pod: ObjectLike<Pod>): boolean {
   const seconds = specOf(set).minReadySeconds ?? 0;
   return (
-    !isSet(pod.metadata, 'deletionTimestamp') && availableInMilliseconds(pod, seconds, nowMilliseconds) === 0
+    pod.metadata.deletionTimestamp === undefined &&
+    availableInMilliseconds(pod, seconds, nowMilliseconds) === 0
   );
 }
 
@@ -220,8 +221,8 @@ function revisionOf({ metadata }: ApiObject): string {
 
 function statusOf(facts: Facts): StatefulSetStatus {
   const { set, pods, update, current, wanted } = facts;
-  const count = (matches: (pod: ApiObject) => boolean): number => pods.filter(matches).length;
-  const isLeaving = (pod: ApiObject): boolean => isSet(pod.metadata, 'deletionTimestamp');
+  const count = (matches: (pod: ObjectLike<Pod>) => boolean): number => pods.filter(matches).length;
+  const isLeaving = (pod: ObjectLike<Pod>): boolean => pod.metadata.deletionTimestamp !== undefined;
   const of = ({ metadata }: ApiObject) =>
     count((pod) => !isLeaving(pod) && revisionOf(pod) === metadata.name);
   const [ready, updated] = [count((pod) => isReady(pod) && !isLeaving(pod)), of(update)];
@@ -229,8 +230,8 @@ function statusOf(facts: Facts): StatefulSetStatus {
   const isComplete =
     isRolling && updated === wanted.length && ready === wanted.length && pods.length === ready;
   return {
-    ...(set.status as object | undefined),
-    observedGeneration: set.metadata.generation as number | undefined,
+    ...set.status,
+    observedGeneration: set.metadata.generation,
     replicas: pods.length,
     readyReplicas: ready,
     availableReplicas: count((pod) => isAvailable(facts, pod)),

@@ -4,13 +4,12 @@
  */
 
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { numberAt } from '../../api/objects/read-path.ts';
 import { ApiError } from '../../api/status.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { runController } from '../../client/machinery/controller.ts';
-import { claimableBy } from '../../client/machinery/lookups.ts';
+import { claimableBy, ownerKeys } from '../../client/machinery/lookups.ts';
 import { openOwnWrites } from '../../client/machinery/own-writes.ts';
-import { controllerOf, hasOrphans, ownersFor } from '../../client/machinery/ownership.ts';
+import { hasOrphans } from '../../client/machinery/ownership.ts';
 import { nextAvailableInMilliseconds } from '../../client/machinery/pod-state.ts';
 import { eventRecorder } from '../../client/machinery/record-events.ts';
 import { keyOf, refIn, resources } from '../../client/object-ref.ts';
@@ -28,12 +27,7 @@ export function runStatefulSets(context: ControllerContext): void {
   const writes = openOwnWrites({ client, informers, clock });
   const record = eventRecorder({ client, component: 'statefulset-controller', clock, log });
   const gate = writerGateOf(context);
-  const keysOfOwned = (object: ApiObject): readonly string[] => {
-    const { namespace = '' } = object.metadata;
-    const owner = controllerOf(object);
-    if (owner === null) return ownersFor(object, sets.lister.inNamespace(namespace)).map(keyOf);
-    return owner.kind === 'StatefulSet' ? [keyOf({ metadata: { namespace, name: owner.name } })] : [];
-  };
+  const keysOfOwned = ownerKeys('StatefulSet', sets.lister);
   const keysOfClaim = (claim: ApiObject): readonly string[] =>
     sets.lister
       .inNamespace(claim.metadata.namespace ?? '')
@@ -86,7 +80,7 @@ export function runStatefulSets(context: ControllerContext): void {
       againAfter: ({ set, pods: owned, nowMilliseconds }) =>
         set === null
           ? null
-          : nextAvailableInMilliseconds(owned, numberAt(set, 'spec', 'minReadySeconds'), nowMilliseconds),
+          : nextAvailableInMilliseconds(owned, set.spec?.minReadySeconds ?? 0, nowMilliseconds),
     },
     context,
   );

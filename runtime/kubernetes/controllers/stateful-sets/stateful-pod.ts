@@ -2,21 +2,25 @@
  * Makes the pods and volume claims of a StatefulSet. Each pod has a name that it keeps when it is replaced.
  * (pkg/controller/statefulset/stateful_set_utils.go) Pure.
  */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { objectAt } from '../../api/objects/read-path.ts';
-import type { StatefulSetSpec } from '../../api/schemas/generated/types/api-apps-v1.ts';
+
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type {
+  ControllerRevision,
+  StatefulSet,
+  StatefulSetSpec,
+} from '../../api/schemas/generated/types/api-apps-v1.ts';
 import type { PodTemplateSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { referenceTo } from '../../client/machinery/ownership.ts';
 import { podOf } from '../workloads/make-pods.ts';
-import { revisionLabel } from '../workloads/revisions.ts';
+import { revisionLabel, storedTemplateOf } from '../workloads/revisions.ts';
 
 const nameLabel = 'statefulset.kubernetes.io/pod-name';
 const indexLabel = 'apps.kubernetes.io/pod-index';
 
 export type SetSpec = Partial<StatefulSetSpec>;
 
-export function specOf(set: ApiObject): SetSpec {
-  return ((set as { readonly spec?: unknown }).spec ?? {}) as SetSpec;
+export function specOf(set: ObjectLike<StatefulSet>): SetSpec {
+  return set.spec ?? {};
 }
 
 /** The number at the end of the pod's name; -1 if the name does not belong to the StatefulSet. */
@@ -26,7 +30,11 @@ export function ordinalOf(set: ApiObject, { metadata: { name = '' } }: ApiObject
   return /^(0|[1-9]\d{0,8})$/.test(digits) ? Number(digits) : -1;
 }
 
-export function statefulPod(set: ApiObject, ordinal: number, revision: ApiObject): ApiObject {
+export function statefulPod(
+  set: ApiObject,
+  ordinal: number,
+  revision: ObjectLike<ControllerRevision>,
+): ApiObject {
   const { serviceName, volumeClaimTemplates } = specOf(set);
   const name = `${set.metadata.name}-${ordinal}`;
   const template = templateOf(revision);
@@ -79,12 +87,8 @@ export function claimsOf(set: ApiObject, podName: string): readonly ApiObject[] 
 }
 
 /** The template that a revision stores, without the fields that only `kubectl rollout undo` needs. */
-function templateOf(revision: ApiObject): PodTemplateSpec {
-  const {
-    $patch: _,
-    metadata,
-    ...others
-  } = objectAt(revision, 'data', 'spec', 'template') as Record<string, unknown>;
-  const { creationTimestamp: __, ...kept } = (metadata ?? {}) as Record<string, unknown>;
-  return { ...others, metadata: kept } as PodTemplateSpec;
+function templateOf(revision: ObjectLike<ControllerRevision>): PodTemplateSpec {
+  const template = storedTemplateOf(revision);
+  const { creationTimestamp: _, ...metadata } = template.metadata ?? {};
+  return { ...template, metadata };
 }

@@ -2,10 +2,11 @@
  * Decides whether another node could run the replacement of a pod. Free resources and other pods do not
  * count, because the replacement may preempt them. Pure.
  */
+
 import { devicesOfNode, devicesOfPod } from '../../api/named-devices.ts';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { objectAt, stringAt } from '../../api/objects/read-path.ts';
-import type { PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { ReplicaSet } from '../../api/schemas/generated/types/api-apps-v1.ts';
+import type { Pod, PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { fitOf } from '../daemon-sets/node-fit.ts';
 import { reaches } from '../volumes/find-volume.ts';
 
@@ -14,17 +15,17 @@ export interface ObservedPlacement {
   /** The volume that is bound to a claim. */
   readonly volumeOf: (namespace: string, claimName: string) => ApiObject | null;
   /** The workload that would replace the pod. */
-  readonly ownerOf: (pod: ApiObject) => ApiObject | null;
+  readonly ownerOf: (pod: ObjectLike<Pod>) => ObjectLike<ReplicaSet> | null;
 }
 
-export function canMove(pod: ApiObject, { nodes, volumeOf, ownerOf }: ObservedPlacement): boolean {
-  const spec = objectAt(pod, 'spec') as unknown as PodSpec;
+export function canMove(pod: ObjectLike<Pod>, { nodes, volumeOf, ownerOf }: ObservedPlacement): boolean {
+  const { spec = { containers: [] } } = pod;
   // The user may have changed the template to move the pod away.
-  const template = objectAt(ownerOf(pod), 'spec', 'template', 'spec') as unknown as PodSpec;
+  const template: Partial<PodSpec> = ownerOf(pod)?.spec?.template?.spec ?? {};
   const replacement = {
     ...spec,
     ...template,
-    nodeName: stringAt(template, 'nodeName'),
+    nodeName: template.nodeName ?? '',
     tolerations: [...(spec.tolerations ?? []), ...(template.tolerations ?? [])],
   };
   const volumes = (spec.volumes ?? []).flatMap(({ persistentVolumeClaim: claim }) =>

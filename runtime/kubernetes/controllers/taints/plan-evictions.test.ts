@@ -13,7 +13,13 @@ function pod(name: string, tolerations: readonly object[], more: object = {}): A
 
 function observe(pods: readonly ApiObject[], taints: readonly object[], ready: string): ObservedPods {
   const status = { conditions: [{ type: 'Ready', status: ready }] };
-  const node = { kind: 'Node', apiVersion: 'v1', metadata: { name: 'n' }, spec: { taints }, status };
+  const node: ApiObject = {
+    kind: 'Node',
+    apiVersion: 'v1',
+    metadata: { name: 'n' },
+    spec: { taints },
+    status,
+  };
   const limitedMilliseconds = new Map(pods.map(({ metadata }) => [metadata.uid ?? '', 100_000]));
   return { node, pods, limitedMilliseconds, marked: new Set(['marked']), now: '2026-01-01T00:00:00Z' };
 }

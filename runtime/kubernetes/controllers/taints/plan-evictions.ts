@@ -3,9 +3,10 @@
  * its pods also lose the condition Ready, so that Services and Deployments do not count on them.
  * (pkg/controller/tainteviction, nodelifecycle: MarkPodsNotReady) Pure.
  */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { isSet, listAt } from '../../api/objects/read-path.ts';
-import type { NodeCondition, Taint, Toleration } from '../../api/schemas/generated/types/api-core-v1.ts';
+
+import type { ObjectLike } from '../../api/objects/object-bytes.ts';
+import { hasCondition } from '../../api/objects/object-state.ts';
+import type { Node, Pod, Taint } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { conditionPatch } from '../../client/machinery/patch-condition.ts';
 import { hasEnded, isReady } from '../../client/machinery/pod-state.ts';
 import { refIn, resources } from '../../client/object-ref.ts';
@@ -16,8 +17,8 @@ import { tolerates } from './tolerates.ts';
 
 export interface ObservedPods {
   /** Null if the node is missing. The controller in `pods/` then deletes its pods. */
-  readonly node: ApiObject | null;
-  readonly pods: readonly ApiObject[];
+  readonly node: ObjectLike<Node> | null;
+  readonly pods: readonly ObjectLike<Pod>[];
   /**
    * How long ago this machine first noticed each pod on the tainted node, by the pod's UID. Contains only
    * pods that tolerate the taints for a limited time.
@@ -68,8 +69,12 @@ export function nextEvictionInMilliseconds(observed: ObservedPods): number | nul
  * How long the pod may stay on a node with these taints. Null means no limit. 0 means that the pod does not
  * tolerate one of the taints.
  */
-export function toleratedMilliseconds(pod: ApiObject, node: ApiObject, isSpared = false): number | null {
-  const tolerations = listAt(pod, 'spec', 'tolerations') as readonly Toleration[];
+export function toleratedMilliseconds(
+  pod: ObjectLike<Pod>,
+  node: ObjectLike<Node>,
+  isSpared = false,
+): number | null {
+  const tolerations = pod.spec?.tolerations ?? [];
   const limits = evictingTaints(node).map((taint) => {
     if (isSpared && healthKeys.includes(taint.key)) return null;
     const toleration = tolerations.find((one) => tolerates(one, taint));
@@ -81,23 +86,22 @@ export function toleratedMilliseconds(pod: ApiObject, node: ApiObject, isSpared 
   return limited.length === 0 ? null : Math.min(...limited);
 }
 
-export function evictingTaints(node: ApiObject): readonly Taint[] {
-  return (listAt(node, 'spec', 'taints') as readonly Taint[]).filter(({ effect }) => effect === 'NoExecute');
+export function evictingTaints(node: ObjectLike<Node>): readonly Taint[] {
+  return (node.spec?.taints ?? []).filter(({ effect }) => effect === 'NoExecute');
 }
 
-export function isSilent(node: ApiObject): boolean {
-  const conditions = listAt(node, 'status', 'conditions') as readonly NodeCondition[];
-  return conditions.some(({ type, status }) => type === 'Ready' && status === 'Unknown');
+export function isSilent(node: ObjectLike<Node>): boolean {
+  return hasCondition(node, 'Ready', 'Unknown');
 }
 
 /** Whether taints affect the pod. Returns false for a pod that has ended or is being deleted. */
-function isAffected(pod: ApiObject): boolean {
-  return !isSet(pod.metadata, 'deletionTimestamp') && !hasEnded(pod);
+function isAffected(pod: ObjectLike<Pod>): boolean {
+  return pod.metadata.deletionTimestamp === undefined && !hasEnded(pod);
 }
 
 function leftMilliseconds(
   { node, limitedMilliseconds, spared }: ObservedPods,
-  pod: ApiObject,
+  pod: ObjectLike<Pod>,
 ): number | null {
   const tolerated =
     node === null ? null : toleratedMilliseconds(pod, node, spared?.has(pod.metadata.uid ?? ''));
@@ -108,7 +112,7 @@ function leftMilliseconds(
 
 const silence = { reason: 'NodeNotReady', message: 'Node is not ready' };
 
-function evictionOf(pod: ApiObject, now: string): readonly Write[] {
+function evictionOf(pod: ObjectLike<Pod>, now: string): readonly Write[] {
   const { uid = '' } = pod.metadata;
   const reason = 'DeletionByTaintManager';
   const message = 'Taint manager: deleting due to NoExecute taint';

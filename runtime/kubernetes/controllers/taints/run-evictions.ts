@@ -1,12 +1,12 @@
 /** The controller that deletes pods from nodes whose taints they no longer tolerate. */
 
 import { timeOf } from '../../../base/clock.ts';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { listAt, stringAt } from '../../api/objects/read-path.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { runController } from '../../client/machinery/controller.ts';
 import type { Informer } from '../../client/machinery/informer.ts';
-import { isReady } from '../../client/machinery/pod-state.ts';
+import { isReady, nodeOf } from '../../client/machinery/pod-state.ts';
 import { keyOf, resources } from '../../client/object-ref.ts';
 import { perform, type Write } from '../../client/writes.ts';
 import { switchedOffAnnotation } from '../nodes/node-object.ts';
@@ -74,7 +74,7 @@ export function runEvictions(
     const known = members();
     // The machines of a site that was shut down start at different speeds.
     const isUp =
-      stringAt(node.metadata, 'annotations', switchedOffAnnotation) !== '' ||
+      Boolean(node.metadata.annotations?.[switchedOffAnnotation]) ||
       (known?.some((one) => one.name === name && (one.isOnline || one.isRestarting)) ?? false);
     const upSinceMilliseconds = before.upSinceMilliseconds ?? (isUp ? nowMilliseconds : null);
     const mayRecover =
@@ -120,13 +120,10 @@ function followPlacement({ informers }: ControllerContext) {
   ]);
   const lookUps: Omit<ObservedPlacement, 'nodes'> = {
     volumeOf: (namespace, name) =>
-      volumes.lister.byKey(stringAt(claims.lister.get(namespace, name), 'spec', 'volumeName')),
+      volumes.lister.byKey(claims.lister.get(namespace, name)?.spec?.volumeName ?? ''),
     ownerOf: ({ metadata }) => {
-      const owner = listAt(metadata, 'ownerReferences').find((one) => owners.has(stringAt(one, 'kind')));
-      return (
-        owners.get(stringAt(owner, 'kind'))?.lister.get(metadata.namespace ?? '', stringAt(owner, 'name')) ??
-        null
-      );
+      const owner = metadata.ownerReferences?.find((one) => owners.has(one.kind));
+      return owners.get(owner?.kind ?? '')?.lister.get(metadata.namespace ?? '', owner?.name ?? '') ?? null;
     },
   };
   // Without attachments, nothing keeps the replacement from a disk that the cut-off node still writes to.
@@ -135,15 +132,11 @@ function followPlacement({ informers }: ControllerContext) {
     const drivers = informers.of(resources.csiDrivers);
     return !drivers.hasSynced() || drivers.lister.byKey(driverOf(volume))?.spec?.attachRequired === false;
   };
-  const hasUnguardedDisk = (pod: ApiObject): boolean =>
-    listAt(pod, 'spec', 'volumes')
-      .map((one) => stringAt(one, 'persistentVolumeClaim', 'claimName'))
+  const hasUnguardedDisk = (pod: ObjectLike<Pod>): boolean =>
+    (pod.spec?.volumes ?? [])
+      .map((one) => one.persistentVolumeClaim?.claimName ?? '')
       .some((name) => isUnguarded(lookUps.volumeOf(pod.metadata.namespace ?? '', name)));
   return { ...lookUps, hasUnguardedDisk, informers: [claims, volumes, ...owners.values()] };
-}
-
-function nodeOf(pod: ApiObject): string {
-  return stringAt(pod, 'spec', 'nodeName');
 }
 
 function uidOf({ metadata }: ApiObject): string {

@@ -1,7 +1,7 @@
 /** The controllers that bind claims to volumes, and delete the volumes of deleted claims. */
 
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { stringAt } from '../../api/objects/read-path.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { PersistentVolumeClaim, Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { defaultClassFor } from '../../apiserver/admission/default-classes.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { runController } from '../../client/machinery/controller.ts';
@@ -34,19 +34,17 @@ export function runClaimBinding(context: ControllerContext): void {
   const unboundKeys = (): readonly string[] =>
     claims.lister
       .all()
-      .filter((claim) => stringAt(claim, 'spec', 'volumeName') === '')
+      .filter((claim) => !claim.spec?.volumeName)
       .map(keyOf);
   const keysOfVolume = (volume: ApiObject): readonly string[] => {
     const owner = claimOf(volume);
     const { namespace = '', name = '' } = owner ?? {};
     return owner === null ? unboundKeys() : [keyOf({ metadata: { namespace, name } })];
   };
-  const keysOfPod = (pod: ApiObject): readonly string[] =>
-    stringAt(pod, 'spec', 'nodeName') === ''
-      ? []
-      : claimsOf(pod).map((name) => keyOf({ metadata: { ...pod.metadata, name } }));
+  const keysOfPod = (pod: ObjectLike<Pod>): readonly string[] =>
+    !pod.spec?.nodeName ? [] : claimsOf(pod).map((name) => keyOf({ metadata: { ...pod.metadata, name } }));
   const refusedAt = new WeakMap<ApiObject, number>();
-  const isRefused = (claim: ApiObject | null): boolean => {
+  const isRefused = (claim: ObjectLike<PersistentVolumeClaim> | null): boolean => {
     if (claim === null || awaitedProvisionerOf(claim) === '' || selectedNodeOf(claim) !== '') return false;
     const since = refusedAt.get(claim) ?? clock.now();
     refusedAt.set(claim, since);
@@ -75,11 +73,11 @@ export function runClaimBinding(context: ControllerContext): void {
             : pods.lister
                 .inNamespace(namespace)
                 .find((pod) => keysOfPod(pod).includes(key) && claimsOf(pod).includes(name));
-        const nodeName = stringAt(user, 'spec', 'nodeName') || selectedNodeOf(claim);
+        const nodeName = user?.spec?.nodeName || selectedNodeOf(claim);
         const node = nodes.lister.get('', nodeName);
-        const storageClass = classes.lister.get('', stringAt(claim, 'spec', 'storageClassName'));
+        const storageClass = classes.lister.get('', claim?.spec?.storageClassName ?? '');
         // A local volume on a node that has not joined yet would count as lost.
-        const isTooEarly = node === null && stringAt(storageClass, 'provisioner') === localProvisioner;
+        const isTooEarly = node === null && storageClass?.provisioner === localProvisioner;
         return {
           claim,
           volumes: volumes.lister.all(),
@@ -104,8 +102,8 @@ export function runClaimBinding(context: ControllerContext): void {
         { informer: volumes, keysOf: (volume) => [keyOf(volume)] },
         {
           informer: claims,
-          keysOf: (claim) => {
-            const name = stringAt(claim, 'spec', 'volumeName');
+          keysOf: (claim: ObjectLike<PersistentVolumeClaim>) => {
+            const name = claim.spec?.volumeName ?? '';
             if (name !== '') return [name];
             return volumes.lister
               .all()

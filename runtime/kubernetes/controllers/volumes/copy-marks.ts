@@ -2,7 +2,14 @@
  * A clone is a claim whose `dataSource` names another claim. A snapshot is a clone that Trivet has created,
  * and that stays unchanged. `components/backup/snapshots/` fills both. Pure.
  */
-import { isSet, stringAt } from '../../api/objects/read-path.ts';
+
+import type { ObjectLike } from '../../api/objects/object-bytes.ts';
+import { annotationOf } from '../../api/objects/object-state.ts';
+import { stringAt } from '../../api/objects/read-path.ts';
+import type {
+  PersistentVolume,
+  PersistentVolumeClaim,
+} from '../../api/schemas/generated/types/api-core-v1.ts';
 import { reboundAnnotation, restoreIdOf } from './restore-marks.ts';
 
 /** The snapshots with the same value were made together. */
@@ -32,36 +39,36 @@ export function cloneSourceOf(claim: unknown): string {
  * Whether the claim must get no empty volume, even if Trivet cannot copy its source. A restore keeps the
  * `dataSource`, but brings other files.
  */
-export function awaitsCopy(claim: unknown): boolean {
-  const hasSource = isSet(claim, 'spec', 'dataSource') || isSet(claim, 'spec', 'dataSourceRef');
-  if (!hasSource || stringAt(claim, 'spec', 'volumeName') !== '') return false;
-  const isRestored = stringAt(claim, 'metadata', 'annotations', reboundAnnotation) === 'restore';
+export function awaitsCopy(claim: ObjectLike<PersistentVolumeClaim>): boolean {
+  const hasSource = claim.spec?.dataSource ?? claim.spec?.dataSourceRef;
+  if (!hasSource || claim.spec?.volumeName) return false;
+  const isRestored = claim.metadata.annotations?.[reboundAnnotation] === 'restore';
   return restoreIdOf(claim) === '' && (snapshotSetOf(claim) !== '' || !isRestored);
 }
 
 /** Returns '' unless the claim is a snapshot. */
-export function snapshotSetOf(claim: unknown): string {
-  return cloneSourceOf(claim) && stringAt(claim, 'metadata', 'labels', snapshotSetLabel);
+export function snapshotSetOf(claim: ObjectLike<PersistentVolumeClaim>): string {
+  return cloneSourceOf(claim) && (claim.metadata?.labels?.[snapshotSetLabel] ?? '');
 }
 
 /** Returns '' unless the claim is a snapshot that has its files. */
-export function snapshotTimeOf(claim: unknown): string {
-  const isFilled = snapshotSetOf(claim) && stringAt(claim, 'spec', 'volumeName') && !restoreIdOf(claim);
-  return isFilled ? stringAt(claim, 'metadata', 'annotations', snapshotTimeAnnotation) : '';
+export function snapshotTimeOf(claim: ObjectLike<PersistentVolumeClaim>): string {
+  const isFilled = snapshotSetOf(claim) && claim.spec?.volumeName && !restoreIdOf(claim);
+  return isFilled ? annotationOf(claim, snapshotTimeAnnotation) : '';
 }
 
-export function wantsSnapshots(claim: unknown): boolean {
-  const choice = stringAt(claim, 'metadata', 'annotations', choiceAnnotation);
+export function wantsSnapshots(claim: ObjectLike<PersistentVolumeClaim>): boolean {
+  const choice = annotationOf(claim, choiceAnnotation);
   return choice !== 'false' && snapshotSetOf(claim) === '';
 }
 
-export function isHandover(claim: unknown): boolean {
-  return snapshotSetOf(claim) !== '' && stringAt(claim, 'metadata', 'annotations', handoverAnnotation) !== '';
+export function isHandover(claim: ObjectLike<PersistentVolumeClaim>): boolean {
+  return snapshotSetOf(claim) !== '' && Boolean(claim.metadata.annotations?.[handoverAnnotation]);
 }
 
 /** Whether the snapshot of a handover has a volume whose files are of no use yet. */
-export function isBegun(claim: unknown): boolean {
-  const hasVolume = stringAt(claim, 'spec', 'volumeName') !== '' && restoreIdOf(claim) === '';
+export function isBegun(claim: ObjectLike<PersistentVolumeClaim>): boolean {
+  const hasVolume = Boolean(claim.spec?.volumeName) && restoreIdOf(claim) === '';
   return isHandover(claim) && hasVolume && snapshotTimeOf(claim) === '';
 }
 
@@ -77,8 +84,8 @@ export function leftoverMark(kind: Leftover, claimUid = ''): Readonly<Record<str
   return { [leftoverAnnotation]: `${kind}/${claimUid}` };
 }
 
-export function leftoverOf(volume: unknown): Leftover | undefined {
-  const mark = stringAt(volume, 'metadata', 'annotations', leftoverAnnotation);
-  const uid = stringAt(volume, 'spec', 'claimRef', 'uid');
+export function leftoverOf(volume: ObjectLike<PersistentVolume> | null): Leftover | undefined {
+  const mark = annotationOf(volume, leftoverAnnotation);
+  const uid = volume?.spec?.claimRef?.uid ?? '';
   return leftoverKinds.find((kind) => uid !== '' && mark === `${kind}/${uid}`);
 }

@@ -2,25 +2,30 @@
  * Finds the volumes that a claim can get. The binding controller and the scheduler must agree on these
  * volumes. (k8s.io/component-helpers/storage/volume) Pure.
  */
+
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
-import { isSet, stringAt } from '../../api/objects/read-path.ts';
 import { roundUpToWhole } from '../../api/quantities.ts';
 import type {
+  ObjectReference,
   PersistentVolume,
   PersistentVolumeClaim,
+  PersistentVolumeClaimSpec,
+  PersistentVolumeSpec,
 } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { StorageClass } from '../../api/schemas/generated/types/api-storage-v1.ts';
 import { selects } from '../../apiserver/kinds/meta/selection.ts';
 import { type LabelledNode, matchesTerm } from '../workloads/node-terms.ts';
 import { awaitsCopy } from './copy-marks.ts';
 import { replacementIdOf, restoreIdOf } from './restore-marks.ts';
 
-export type ClaimReference = NonNullable<NonNullable<PersistentVolume['spec']>['claimRef']>;
-
 /** A class with this provisioner has only the volumes that users create. */
 export const noProvisioner = 'kubernetes.io/no-provisioner';
 
 /** Returns the volume that is reserved for the claim, or else the free volumes that fit, smallest first. */
-export function volumesFor(claim: ApiObject, volumes: readonly ApiObject[]): readonly ApiObject[] {
+export function volumesFor(
+  claim: ApiObject,
+  volumes: readonly ObjectLike<PersistentVolume>[],
+): readonly ApiObject[] {
   const { namespace, name, uid } = claim.metadata;
   // A restore would overwrite the files of an existing volume.
   if (restoreIdOf(claim) || replacementIdOf(claim)) return volumes.filter((one) => claimOf(one)?.uid === uid);
@@ -39,7 +44,7 @@ export function volumesFor(claim: ApiObject, volumes: readonly ApiObject[]): rea
       const { accessModes, capacity, storageClassName, volumeMode, claimRef } = volumeSpecOf(volume);
       return (
         !claimRef &&
-        !isSet(volume.metadata, 'deletionTimestamp') &&
+        volume.metadata.deletionTimestamp === undefined &&
         (storageClassName ?? '') === (spec.storageClassName ?? '') &&
         (volumeSpecOf(volume).volumeAttributesClassName ?? '') === (spec.volumeAttributesClassName ?? '') &&
         (volumeMode ?? 'Filesystem') === (spec.volumeMode ?? 'Filesystem') &&
@@ -54,14 +59,14 @@ export function volumesFor(claim: ApiObject, volumes: readonly ApiObject[]): rea
 }
 
 /** Whether pods on this node can use the volume. */
-export function reaches(node: LabelledNode, volume: ApiObject): boolean {
+export function reaches(node: LabelledNode, volume: ObjectLike<PersistentVolume>): boolean {
   const terms = volumeSpecOf(volume).nodeAffinity?.required?.nodeSelectorTerms;
   return !terms || terms.some((term) => matchesTerm(term, node));
 }
 
 /** Whether the claims of this class get their volumes only when a pod that uses them has a node. */
-export function waitsForPod(storageClass: ApiObject | null): boolean {
-  return stringAt(storageClass, 'volumeBindingMode') === 'WaitForFirstConsumer';
+export function waitsForPod(storageClass: ObjectLike<StorageClass> | null): boolean {
+  return storageClass?.volumeBindingMode === 'WaitForFirstConsumer';
 }
 
 export interface Holder {
@@ -75,35 +80,30 @@ export interface Holder {
 }
 
 /** Says whose volume this is now. Never take a volume for a claim only because `claimRef` has its name. */
-export function holderOf(volume: unknown): Holder | null {
-  const field = (name: string) => stringAt(volume, 'spec', 'claimRef', name);
-  if (field('name') === '') return null;
-  const isReleased = ['Released', 'Failed'].includes(stringAt(volume, 'status', 'phase'));
-  const state = isReleased ? 'released' : field('uid') === '' ? 'reserved' : 'bound';
-  return { state, namespace: field('namespace'), name: field('name') };
+export function holderOf(volume: ObjectLike<PersistentVolume> | PersistentVolume | null): Holder | null {
+  const { namespace = '', name, uid } = volume?.spec?.claimRef ?? {};
+  if (!name) return null;
+  const isReleased = ['Released', 'Failed'].includes(volume?.status?.phase ?? '');
+  return { state: isReleased ? 'released' : uid ? 'bound' : 'reserved', namespace, name };
 }
 
 /** A claim can name any volume, also one of another namespace. So the volume must name the claim too. */
-export function isVolumeOf(claim: ApiObject, volume: ApiObject): boolean {
+export function isVolumeOf(claim: ApiObject, volume: ObjectLike<PersistentVolume>): boolean {
   return (
     claimSpecOf(claim).volumeName === volume.metadata.name && claimOf(volume)?.uid === claim.metadata.uid
   );
 }
 
 /** The reference as it is stored, for the code that binds. Advice needs `holderOf`. */
-export function claimOf(volume: ApiObject): ClaimReference | null {
+export function claimOf(volume: ObjectLike<PersistentVolume>): ObjectReference | null {
   return volumeSpecOf(volume).claimRef ?? null;
 }
 
-export function claimSpecOf(
-  claim: ObjectLike<PersistentVolumeClaim> | null,
-): Partial<NonNullable<PersistentVolumeClaim['spec']>> {
+export function claimSpecOf(claim: ObjectLike<PersistentVolumeClaim> | null): PersistentVolumeClaimSpec {
   return claim?.spec ?? {};
 }
 
-export function volumeSpecOf(
-  volume: ObjectLike<PersistentVolume>,
-): Partial<NonNullable<PersistentVolume['spec']>> {
+export function volumeSpecOf(volume: ObjectLike<PersistentVolume>): PersistentVolumeSpec {
   return volume.spec ?? {};
 }
 

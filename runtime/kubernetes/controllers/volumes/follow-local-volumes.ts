@@ -1,6 +1,6 @@
 /** The controller for `plan-local-volume.ts`. The node's side is `node/volumes/keep-local-volumes.ts`. */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { stringAt } from '../../api/objects/read-path.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { PersistentVolumeClaim } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { runController } from '../../client/machinery/controller.ts';
 import { type EventText, eventRecorder } from '../../client/machinery/record-events.ts';
@@ -9,7 +9,9 @@ import { claimOf } from './find-volume.ts';
 import { isLost, nodeOfVolume } from './local-state.ts';
 import { explainLocalVolume, type ObservedLocalVolume, planLocalVolume } from './plan-local-volume.ts';
 
-type Action = { readonly volume: ApiObject } | { readonly claim: ApiObject; readonly event: EventText };
+type Action =
+  | { readonly volume: ApiObject }
+  | { readonly claim: ObjectLike<PersistentVolumeClaim>; readonly event: EventText };
 
 /** Events expire after an hour, and a loss must stay visible. */
 const repeatMilliseconds = 1_800_000;
@@ -34,7 +36,11 @@ export function followLocalVolumes(context: ControllerContext): void {
       name: 'local volumes',
       sources: [
         { informer: volumes, keysOf: (volume) => [keyOf(volume)] },
-        { informer: claims, keysOf: (claim) => [stringAt(claim, 'spec', 'volumeName')].filter(Boolean) },
+        {
+          informer: claims,
+          keysOf: (claim: ObjectLike<PersistentVolumeClaim>) =>
+            [claim.spec?.volumeName ?? ''].filter(Boolean),
+        },
         { informer: nodes, keysOf: keysOfNode },
       ],
       observe: (key) => {

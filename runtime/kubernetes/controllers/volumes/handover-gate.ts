@@ -3,7 +3,8 @@
  * to write to it (`components/manifests/trial/data/`). Pods are told apart by the revision of their template.
  * Pure.
  */
-import { stringAt } from '../../api/objects/read-path.ts';
+import type { WithMetadata } from '../../api/objects/object-state.ts';
+import { annotationOf } from '../../api/objects/object-state.ts';
 
 export const gateAnnotation = 'trivet/handover';
 
@@ -19,10 +20,8 @@ export function formatGate({ owner, admits, revisions }: Gate): string {
   return [owner, admits, ...revisions].join(' ');
 }
 
-export function gateOf(claim: unknown): Gate | null {
-  const [owner = '', admits, ...revisions] = stringAt(claim, 'metadata', 'annotations', gateAnnotation).split(
-    ' ',
-  );
+export function gateOf(claim: WithMetadata): Gate | null {
+  const [owner = '', admits, ...revisions] = annotationOf(claim, gateAnnotation).split(' ');
   return admits === 'only' || admits === 'except' ? { owner, admits, revisions } : null;
 }
 
@@ -32,7 +31,7 @@ export function revisionIn(labels: Readonly<Record<string, string>> = {}): strin
 }
 
 /** Returns a clause about the claim if it keeps this revision out; otherwise null. */
-export function explainGate(claim: unknown, revision: string): string | null {
+export function explainGate(claim: WithMetadata, revision: string): string | null {
   const gate = gateOf(claim);
   if (gate === null || gate.revisions.includes(revision) === (gate.admits === 'only')) return null;
   return gate.admits === 'only'

@@ -1,6 +1,7 @@
 /** The annotations in which the leader and a node keep the state of a volume of the class `local`. Pure. */
+
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
-import { listAt, stringAt } from '../../api/objects/read-path.ts';
+import { annotationOf } from '../../api/objects/object-state.ts';
 import type { PersistentVolume } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { holderOf } from './find-volume.ts';
 import { directoryFinalizer, localProvisioner, provisionerAnnotation } from './local-class.ts';
@@ -17,9 +18,7 @@ export const enforceAnnotation = 'trivet.local/enforce-size';
 
 type Volume = ObjectLike<PersistentVolume> | PersistentVolume;
 
-export function annotationOf(object: Volume | ApiObject, name: string): string {
-  return stringAt(object as ApiObject, 'metadata', 'annotations', name);
-}
+export { annotationOf };
 
 export function isLocalVolume(volume: Volume): boolean {
   return annotationOf(volume, provisionerAnnotation) === localProvisioner;
@@ -45,14 +44,12 @@ export function explainLoss(volume: Volume): string {
 
 /** An empty value removes the annotation. */
 export function withAnnotations(volume: ApiObject, changes: Readonly<Record<string, string>>): ApiObject {
-  const all = Object.entries({ ...(volume.metadata.annotations as object | undefined), ...changes });
+  const all = Object.entries({ ...volume.metadata.annotations, ...changes });
   const annotations = Object.fromEntries(all.filter(([name]) => changes[name] !== ''));
   return { ...volume, metadata: { ...volume.metadata, annotations } };
 }
 
 export function withoutDirectoryFinalizer(volume: ApiObject): ApiObject {
-  const finalizers = listAt(volume.metadata, 'finalizers').filter(
-    (one) => one !== directoryFinalizer,
-  ) as string[];
+  const finalizers = (volume.metadata.finalizers ?? []).filter((one) => one !== directoryFinalizer);
   return { ...volume, metadata: { ...volume.metadata, finalizers } };
 }

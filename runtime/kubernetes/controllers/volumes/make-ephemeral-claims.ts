@@ -5,7 +5,6 @@
 
 import { messageOf } from '../../../base/message-of.ts';
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
-import { isSet } from '../../api/objects/read-path.ts';
 import type { Pod, Volume } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { ApiError } from '../../api/status.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
@@ -84,7 +83,7 @@ export function runEphemeralClaims(context: ControllerContext): void {
 }
 
 export function planEphemeralClaims({ pod, claim }: ObservedClaims): readonly ClaimAction[] {
-  if (pod === null || isSet(pod.metadata, 'deletionTimestamp')) return [];
+  if (pod === null || pod.metadata.deletionTimestamp !== undefined) return [];
   return ephemeralVolumes(pod).flatMap((volume): readonly ClaimAction[] => {
     const name = `${pod.metadata.name}-${volume.name}`;
     const existing = claim(name);

@@ -6,8 +6,12 @@
 
 import { awaitsClass } from '../../api/objects/class-marks.ts';
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
-import { isSet, stringAt } from '../../api/objects/read-path.ts';
-import type { PersistentVolumeClaim } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { annotationOf } from '../../api/objects/object-state.ts';
+import type {
+  ObjectReference,
+  PersistentVolume,
+  PersistentVolumeClaim,
+} from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { StorageClass } from '../../api/schemas/generated/types/api-storage-v1.ts';
 import { resources } from '../../client/object-ref.ts';
 import { removalOf, type Write } from '../../client/writes.ts';
@@ -15,7 +19,6 @@ import type { LabelledNode } from '../workloads/node-terms.ts';
 import { awaitsCopy } from './copy-marks.ts';
 import { askedAnnotation, driverOf, selectedNodeAnnotation } from './external-volumes.ts';
 import {
-  type ClaimReference,
   claimOf,
   claimSpecOf,
   noProvisioner,
@@ -25,16 +28,16 @@ import {
   waitsForPod,
 } from './find-volume.ts';
 import { directoryFinalizer, localProvisioner, provisionerAnnotation } from './local-class.ts';
-import { annotationOf, dataAnnotation, enforceAnnotation, isLost } from './local-state.ts';
+import { dataAnnotation, enforceAnnotation, isLost } from './local-state.ts';
 import { replicatedProvisioner } from './replicated-class.ts';
 import { reboundAnnotation } from './restore-marks.ts';
 
 export interface ObservedBinding {
   /** null if it was deleted */
-  readonly claim: ApiObject | null;
-  readonly volumes: readonly ApiObject[];
+  readonly claim: ObjectLike<PersistentVolumeClaim> | null;
+  readonly volumes: readonly ObjectLike<PersistentVolume>[];
   /** null if it does not exist */
-  readonly storageClass: ApiObject | null;
+  readonly storageClass: ObjectLike<StorageClass> | null;
   /** Set if the claim has no class because it is older than the default class, as on a first boot. */
   readonly defaultClass?: string | null;
   /** The node of a pod that uses the claim, or the one that the claim selects; null while there is none. */
@@ -53,23 +56,22 @@ export function planBinding({
   defaultClass,
   node,
 }: ObservedBinding): readonly Write[] {
-  if (claim === null || isSet(claim.metadata, 'deletionTimestamp')) return [];
+  if (claim === null || claim.metadata.deletionTimestamp !== undefined) return [];
   const { volumeName = '' } = claimSpecOf(claim);
   if (volumeName !== '') {
     const volume = volumes.find(({ metadata }) => metadata.name === volumeName);
-    if (volume === undefined)
-      return stringAt(claim, 'status', 'phase') === 'Bound' ? [phaseOf(claim, 'Lost')] : [];
+    if (volume === undefined) return claim.status?.phase === 'Bound' ? [phaseOf(claim, 'Lost')] : [];
     const owner = claimOf(volume);
     // Do nothing if another claim has the volume, or will get it.
     if (owner !== null && isForAnother(owner, claim)) return [];
     if (owner?.uid !== claim.metadata.uid) return [reserve(volume, claim)];
-    if (isLost(volume)) return stringAt(claim, 'status', 'phase') === 'Lost' ? [] : [phaseOf(claim, 'Lost')];
+    if (isLost(volume)) return claim.status?.phase === 'Lost' ? [] : [phaseOf(claim, 'Lost')];
     return isShownAsBound(claim, volume) ? [] : [boundStatus(claim, volume)];
   }
   const reserved = volumes.find((volume) => claimOf(volume)?.uid === claim.metadata.uid);
   if (reserved !== undefined) return [bind(claim, reserved)];
   if (awaitsClass(claim)) return [];
-  const provisioner = stringAt(storageClass, 'provisioner');
+  const provisioner = storageClass?.provisioner ?? '';
   const isLocal = provisioner === localProvisioner;
   const fitting = volumesFor(claim, volumes).find((volume) => node === null || reaches(node, volume));
   const isWaiting = node === null && waitsForPod(storageClass);
@@ -83,7 +85,7 @@ export function planBinding({
   return node === null ? [] : [localVolume(claim, storageClass, node.name)];
 }
 
-function isForAnother({ namespace, name, uid }: ClaimReference, { metadata }: ApiObject): boolean {
+function isForAnother({ namespace, name, uid }: ObjectReference, { metadata }: ApiObject): boolean {
   if (uid) return uid !== metadata.uid;
   // A stored reservation can leave out a field.
   return (
@@ -92,7 +94,10 @@ function isForAnother({ namespace, name, uid }: ClaimReference, { metadata }: Ap
 }
 
 /** Sets the phase of a volume to show whether its claim exists. Deletes the volume when the claim is gone. */
-export function planVolumePhase(volume: ApiObject | null, claim: ApiObject | null): readonly Write[] {
+export function planVolumePhase(
+  volume: ObjectLike<PersistentVolume> | null,
+  claim: ObjectLike<PersistentVolumeClaim> | null,
+): readonly Write[] {
   if (volume === null) return [];
   const owner = claimOf(volume);
   const isMissing = owner?.uid !== undefined && claim?.metadata.uid !== owner.uid;
@@ -101,13 +106,13 @@ export function planVolumePhase(volume: ApiObject | null, claim: ApiObject | nul
   const phase = isMissing || isSurplus(volume, claim) ? 'Released' : isBound ? 'Bound' : 'Available';
   const mustEnd =
     isMissing &&
-    !isSet(volume.metadata, 'deletionTimestamp') &&
+    volume.metadata.deletionTimestamp === undefined &&
     volumeSpecOf(volume).persistentVolumeReclaimPolicy === 'Delete' &&
     [localProvisioner, replicatedProvisioner].includes(annotationOf(volume, provisionerAnnotation));
   const of = resources.persistentVolumes;
-  const object = { ...volume, status: { ...(volume.status as object | undefined), phase } };
+  const object = { ...volume, status: { ...volume.status, phase } };
   return [
-    ...(stringAt(volume, 'status', 'phase') === phase
+    ...((volume.status?.phase ?? '') === phase
       ? []
       : [{ kind: 'update', of, object, subresource: 'status' } as const]),
     ...(mustEnd ? [removalOf(of, volume)] : []),
@@ -115,17 +120,24 @@ export function planVolumePhase(volume: ApiObject | null, claim: ApiObject | nul
 }
 
 /** Whether a driver has made the volume for a claim that took another one meanwhile. */
-function isSurplus(volume: ApiObject, claim: ApiObject | null): boolean {
+function isSurplus(
+  volume: ObjectLike<PersistentVolume>,
+  claim: ObjectLike<PersistentVolumeClaim> | null,
+): boolean {
   if (claim === null || claimOf(volume)?.uid !== claim.metadata.uid || driverOf(volume) === '') return false;
   // After a restore or move, the former volume has data.
   if (annotationOf(claim, reboundAnnotation) !== '') return false;
-  const isOther = !['', volume.metadata.name].includes(stringAt(claim, 'spec', 'volumeName'));
+  const isOther = !['', volume.metadata.name].includes(claim.spec?.volumeName ?? '');
   return isOther && annotationOf(volume, provisionerAnnotation) !== '';
 }
 
 /** Other provisioners act on claims with these annotations, and create a volume that names the claim. */
-function askProvisioner(claim: ApiObject, provisioner: string, node: LabelledNode | null): readonly Write[] {
-  const before = (claim.metadata.annotations ?? {}) as Readonly<Record<string, string>>;
+function askProvisioner(
+  claim: ObjectLike<PersistentVolumeClaim>,
+  provisioner: string,
+  node: LabelledNode | null,
+): readonly Write[] {
+  const before = claim.metadata.annotations ?? {};
   const wanted = {
     [askedAnnotation]: provisioner,
     'volume.beta.kubernetes.io/storage-provisioner': provisioner,
@@ -136,7 +148,7 @@ function askProvisioner(claim: ApiObject, provisioner: string, node: LabelledNod
   return [{ kind: 'update', of: resources.persistentVolumeClaims, object }];
 }
 
-function referenceOf({ metadata }: ApiObject): ClaimReference {
+function referenceOf({ metadata }: ApiObject): ObjectReference {
   const { namespace, name, uid, resourceVersion } = metadata;
   return { kind: 'PersistentVolumeClaim', apiVersion: 'v1', namespace, name, uid, resourceVersion };
 }
@@ -145,37 +157,40 @@ function referenceOf({ metadata }: ApiObject): ClaimReference {
  * Writes the name of the claim into the volume. This write comes before the claim is updated to refer to the
  * volume, so that no volume gets two claims.
  */
-function reserve(volume: ApiObject, claim: ApiObject): Write {
-  const object = { ...volume, spec: { ...(volume.spec as object), claimRef: referenceOf(claim) } };
-  return { kind: 'update', of: resources.persistentVolumes, object: object as ApiObject };
+function reserve(volume: ObjectLike<PersistentVolume>, claim: ObjectLike<PersistentVolumeClaim>): Write {
+  const object = { ...volume, spec: { ...volume.spec, claimRef: referenceOf(claim) } };
+  return { kind: 'update', of: resources.persistentVolumes, object };
 }
 
-function withClass(claim: ApiObject, storageClassName: string): Write {
-  const object = { ...claim, spec: { ...(claim.spec as object), storageClassName } };
+function withClass(claim: ObjectLike<PersistentVolumeClaim>, storageClassName: string): Write {
+  const object = { ...claim, spec: { ...claim.spec, storageClassName } };
   return { kind: 'update', of: resources.persistentVolumeClaims, object };
 }
 
-function bind(claim: ApiObject, volume: ApiObject): Write {
+function bind(claim: ObjectLike<PersistentVolumeClaim>, volume: ObjectLike<PersistentVolume>): Write {
   const { metadata } = claim;
-  const annotations = { ...(metadata.annotations as object | undefined), ...bindingAnnotations };
-  const spec = { ...(claim.spec as object), volumeName: volume.metadata.name };
-  const object = { ...claim, metadata: { ...metadata, annotations }, spec } as ApiObject;
+  const annotations = { ...metadata.annotations, ...bindingAnnotations };
+  const spec = { ...claim.spec, volumeName: volume.metadata.name };
+  const object = { ...claim, metadata: { ...metadata, annotations }, spec };
   return { kind: 'update', of: resources.persistentVolumeClaims, object };
 }
 
-function isShownAsBound(claim: ObjectLike<PersistentVolumeClaim>, volume: ApiObject): boolean {
+function isShownAsBound(
+  claim: ObjectLike<PersistentVolumeClaim>,
+  volume: ObjectLike<PersistentVolume>,
+): boolean {
   const { phase, capacity } = claim.status ?? {};
   // A driver's resizer and the node report the new size, because the file system grows after the volume.
   if (driverOf(volume) !== '') return phase === 'Bound';
   return phase === 'Bound' && capacity?.storage === volumeSpecOf(volume).capacity?.storage;
 }
 
-function boundStatus(claim: ApiObject, volume: ApiObject): Write {
+function boundStatus(claim: ObjectLike<PersistentVolumeClaim>, volume: ObjectLike<PersistentVolume>): Write {
   const { accessModes, capacity, volumeAttributesClassName } = volumeSpecOf(volume);
   // The resizer leaves this annotation while the file system still has to grow.
   const storage = annotationOf(volume, 'volume.alpha.kubernetes.io/pre-resize-capacity');
   const status = {
-    ...(claim.status as object | undefined),
+    ...claim.status,
     phase: 'Bound',
     accessModes,
     capacity: storage ? { storage } : capacity,
@@ -185,15 +200,19 @@ function boundStatus(claim: ApiObject, volume: ApiObject): Write {
   return { kind: 'update', of: resources.persistentVolumeClaims, object, subresource: 'status' };
 }
 
-function phaseOf(claim: ApiObject, phase: string): Write {
-  const object = { ...claim, status: { ...(claim.status as object | undefined), phase } };
+function phaseOf(claim: ObjectLike<PersistentVolumeClaim>, phase: string): Write {
+  const object = { ...claim, status: { ...claim.status, phase } };
   return { kind: 'update', of: resources.persistentVolumeClaims, object, subresource: 'status' };
 }
 
-function localVolume(claim: ApiObject, storageClass: ApiObject, nodeName: string): Write {
+function localVolume(
+  claim: ObjectLike<PersistentVolumeClaim>,
+  storageClass: ObjectLike<StorageClass>,
+  nodeName: string,
+): Write {
   const { accessModes, resources: wanted, storageClassName } = claimSpecOf(claim);
   const name = `pvc-${claim.metadata.uid}`;
-  const { reclaimPolicy, mountOptions } = storageClass as unknown as StorageClass;
+  const { reclaimPolicy, mountOptions } = storageClass;
   const wish = annotationOf(claim, enforceAnnotation);
   const expression = { key: 'kubernetes.io/hostname', operator: 'In', values: [nodeName] };
   const object = {
@@ -221,5 +240,5 @@ function localVolume(claim: ApiObject, storageClass: ApiObject, nodeName: string
       volumeMode: 'Filesystem',
     },
   };
-  return { kind: 'create', of: resources.persistentVolumes, object: object as unknown as ApiObject };
+  return { kind: 'create', of: resources.persistentVolumes, object: object };
 }

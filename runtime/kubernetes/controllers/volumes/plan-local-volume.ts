@@ -2,12 +2,11 @@
 
 import { growsByItself } from '../../api/objects/class-marks.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { isSet, listAt } from '../../api/objects/read-path.ts';
+import { annotationOf } from '../../api/objects/object-state.ts';
 import type { EventText } from '../../client/machinery/record-events.ts';
 import { bytesOf, claimSpecOf, volumeSpecOf } from './find-volume.ts';
 import { directoryFinalizer, localClass, provisionerAnnotation } from './local-class.ts';
 import {
-  annotationOf,
   dataAnnotation,
   enforceAnnotation,
   explainLoss,
@@ -31,17 +30,15 @@ export function planLocalVolume({ volume, claim, hasNode }: ObservedLocalVolume)
   if (!hasNode && nodeOfVolume(volume) !== '' && !isLost(volume))
     return withAnnotations(volume, { [dataAnnotation]: 'lost' });
   const awaitsNode =
-    isSet(volume.metadata, 'deletionTimestamp') &&
-    listAt(volume.metadata, 'finalizers').includes(directoryFinalizer);
+    volume.metadata.deletionTimestamp !== undefined &&
+    (volume.metadata.finalizers ?? []).includes(directoryFinalizer);
   if (awaitsNode && isLost(volume)) return withoutDirectoryFinalizer(volume);
   if (claim === null) return null;
   const wish = annotationOf(claim, enforceAnnotation);
   if (wish !== annotationOf(volume, enforceAnnotation))
     return withAnnotations(volume, { [enforceAnnotation]: wish });
   const storage = largerRequest(volume, claim);
-  return storage === null
-    ? null
-    : ({ ...volume, spec: { ...volumeSpecOf(volume), capacity: { storage } } } as ApiObject);
+  return storage === null ? null : { ...volume, spec: { ...volumeSpecOf(volume), capacity: { storage } } };
 }
 
 /** Returns what the owner of the claim must know. */

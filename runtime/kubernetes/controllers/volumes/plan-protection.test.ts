@@ -46,7 +46,9 @@ t.test('planClaim removes the finalizer if no scheduled pod uses the claim', asy
 });
 
 t.test('planClaim recognizes claims for ephemeral volumes', async (t) => {
-  const own = claim('p-v', { ownerReferences: [{ uid: 'pod-uid', controller: true }] });
+  const own = claim('p-v', {
+    ownerReferences: [{ apiVersion: 'v1', kind: 'Pod', name: 'p', uid: 'pod-uid', controller: true }],
+  });
   const ephemeral = { ephemeral: { volumeClaimTemplate: {} } };
   t.same(claimsOf(pod(ephemeral)), ['p-v']);
   t.same(claimsOf(pod(using)), ['c']);

@@ -4,12 +4,13 @@
  * finalizer if it is missing. It removes the finalizer from a deleted object that is no longer in use.
  * (pkg/controller/volume/pvcprotection, pvprotection) Pure.
  */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { isSet, listAt, stringAt } from '../../api/objects/read-path.ts';
-import type { Volume } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { PersistentVolume, Pod, Volume } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { attributesClassesOf } from '../../apiserver/kinds/core/volumes/attributes-class.ts';
+import { isControlledBy } from '../../client/machinery/ownership.ts';
 import { type ResourceName, resources } from '../../client/object-ref.ts';
 import type { Write } from '../../client/writes.ts';
+import { waitsFor } from '../garbage/owner-graph.ts';
 
 const claimFinalizer = 'kubernetes.io/pvc-protection';
 const volumeFinalizer = 'kubernetes.io/pv-protection';
@@ -18,7 +19,7 @@ export interface ObservedClaim {
   /** null if it was deleted */
   readonly claim: ApiObject | null;
   /** The pods in the claim's namespace. They are read only if the claim is being deleted. */
-  readonly pods: readonly ApiObject[];
+  readonly pods: readonly ObjectLike<Pod>[];
 }
 
 export function planClaim({ claim, pods }: ObservedClaim): readonly Write[] {
@@ -31,12 +32,12 @@ export function planClaim({ claim, pods }: ObservedClaim): readonly Write[] {
 }
 
 /** @param volume null if it was deleted */
-export function planVolume(volume: ApiObject | null): readonly Write[] {
+export function planVolume(volume: ObjectLike<PersistentVolume> | null): readonly Write[] {
   if (volume === null) return [];
   return planFinalizer(volume, {
     of: resources.persistentVolumes,
     finalizer: volumeFinalizer,
-    isUsed: () => stringAt(volume, 'status', 'phase') === 'Bound',
+    isUsed: () => volume.status?.phase === 'Bound',
   });
 }
 
@@ -52,11 +53,11 @@ export function planAttributesClass(object: ApiObject | null, users: readonly Ap
 
 /** Whether the claim is being deleted and still has the finalizer of this controller. */
 export function claimWaits(claim: ApiObject): boolean {
-  return isSet(claim.metadata, 'deletionTimestamp') && finalizersOf(claim).includes(claimFinalizer);
+  return waitsFor(claim, claimFinalizer);
 }
 
 /** Names of the claims, in the pod's namespace, that the pod uses or will use. */
-export function claimsOf(pod: ApiObject): readonly string[] {
+export function claimsOf(pod: ObjectLike<Pod>): readonly string[] {
   return volumesOf(pod).flatMap(({ name, persistentVolumeClaim, ephemeral }) => [
     ...(persistentVolumeClaim ? [persistentVolumeClaim.claimName ?? ''] : []),
     ...(ephemeral ? [`${pod.metadata.name}-${name}`] : []),
@@ -70,9 +71,9 @@ interface Protected {
 }
 
 export function planFinalizer(object: ApiObject, { of, finalizer, isUsed }: Protected): readonly Write[] {
-  const finalizers = finalizersOf(object);
+  const { finalizers = [] } = object.metadata;
   const isProtected = finalizers.includes(finalizer);
-  const isDeleted = isSet(object.metadata, 'deletionTimestamp');
+  const isDeleted = object.metadata.deletionTimestamp !== undefined;
   if (isDeleted !== isProtected || (isDeleted && isUsed())) return [];
   // Remove the finalizer if the object is being deleted. In the only other case, the finalizer is missing, so
   // add it.
@@ -86,8 +87,8 @@ export function planFinalizer(object: ApiObject, { of, finalizer, isUsed }: Prot
  * Whether the pod uses the claim. A pod that is not scheduled does not use it, because a kubelet starts no
  * pod whose claim is being deleted.
  */
-function usesClaim(pod: ApiObject, claim: ApiObject): boolean {
-  if (stringAt(pod, 'spec', 'nodeName') === '') return false;
+function usesClaim(pod: ObjectLike<Pod>, claim: ApiObject): boolean {
+  if (!pod.spec?.nodeName) return false;
   const { name } = claim.metadata;
   return volumesOf(pod).some(
     ({ name: volume, persistentVolumeClaim, ephemeral }) =>
@@ -96,27 +97,15 @@ function usesClaim(pod: ApiObject, claim: ApiObject): boolean {
         ephemeral !== null &&
         `${pod.metadata.name}-${volume}` === name &&
         !hasEnded(pod) &&
-        isMadeFor(claim, pod)),
+        isControlledBy(claim, pod)),
   );
 }
 
 /** Whether the pod has ended on its node, and only finalizers delay its deletion. */
 function hasEnded({ metadata }: ApiObject): boolean {
-  return isSet(metadata, 'deletionTimestamp') && metadata.deletionGracePeriodSeconds === 0;
+  return metadata.deletionTimestamp !== undefined && metadata.deletionGracePeriodSeconds === 0;
 }
 
-function isMadeFor(claim: ApiObject, pod: ApiObject): boolean {
-  const owners = listAt(claim.metadata, 'ownerReferences') as readonly {
-    readonly uid?: string;
-    readonly controller?: boolean;
-  }[];
-  return owners.some(({ uid, controller }) => controller === true && uid === pod.metadata.uid);
-}
-
-function volumesOf(pod: ApiObject): readonly Volume[] {
-  return listAt(pod, 'spec', 'volumes') as readonly Volume[];
-}
-
-function finalizersOf({ metadata }: ApiObject): readonly string[] {
-  return listAt(metadata, 'finalizers') as readonly string[];
+function volumesOf(pod: ObjectLike<Pod>): readonly Volume[] {
+  return pod.spec?.volumes ?? [];
 }

@@ -1,5 +1,6 @@
 /** The annotations of a claim whose files are being restored from a backup (`components/backup/`). Pure. */
-import { stringAt } from '../../api/objects/read-path.ts';
+import type { WithMetadata } from '../../api/objects/object-state.ts';
+import { annotationOf } from '../../api/objects/object-state.ts';
 
 /** Has the ID of the restore. No pod starts with the claim until the annotation is removed. */
 export const restoreAnnotation = 'trivet/restore';
@@ -22,16 +23,16 @@ export const heldAnnotation = 'trivet/held-by-restore';
 
 export const takeOverAdvice = 'If the original site is gone for good, run: trivet backups take-over';
 
-export function isHeld(volume: unknown): boolean {
-  return stringAt(volume, 'metadata', 'annotations', heldAnnotation) !== '';
+export function isHeld(volume: WithMetadata): boolean {
+  return Boolean(volume?.metadata?.annotations?.[heldAnnotation]);
 }
 
-export function replacementIdOf(claim: unknown): string {
-  return stringAt(claim, 'metadata', 'annotations', replacementAnnotation);
+export function replacementIdOf(claim: WithMetadata): string {
+  return annotationOf(claim, replacementAnnotation);
 }
 
 /** Whether the claim is about to get another volume, so that its pods must not be tied to a node. */
-export function isSwitching(claim: unknown): boolean {
+export function isSwitching(claim: WithMetadata): boolean {
   const id = restoreIdOf(claim);
   return id !== '' && (id === replacementIdOf(claim) || id.startsWith(holdOf('')));
 }
@@ -42,15 +43,15 @@ export function holdOf(inventory: string): string {
 }
 
 /** Whether a restore or move has the claim. A list that only holds it changes no files. */
-export function isRestoring(claim: unknown): boolean {
+export function isRestoring(claim: WithMetadata): boolean {
   return restoreIdOf(claim) !== '' && !restoreIdOf(claim).startsWith(holdOf(''));
 }
 
 /** Returns '' unless the claim is being restored. */
-export function restoreIdOf(claim: unknown): string {
-  return stringAt(claim, 'metadata', 'annotations', restoreAnnotation);
+export function restoreIdOf(claim: WithMetadata): string {
+  return annotationOf(claim, restoreAnnotation);
 }
 
-export function awaitedNodesOf(claim: unknown): number {
-  return Number(stringAt(claim, 'metadata', 'annotations', awaitedNodesAnnotation)) || 0;
+export function awaitedNodesOf(claim: WithMetadata): number {
+  return Number(annotationOf(claim, awaitedNodesAnnotation)) || 0;
 }

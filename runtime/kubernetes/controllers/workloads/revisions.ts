@@ -2,9 +2,13 @@
  * The revisions of a DaemonSet or StatefulSet: one ControllerRevision for each template that it had. `kubectl
  * rollout history` and `undo` read them. (pkg/controller/history, pkg/controller/daemon/update.go) Pure.
  */
+
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
-import { isSet, numberAt, objectAt } from '../../api/objects/read-path.ts';
-import type { DaemonSet } from '../../api/schemas/generated/types/api-apps-v1.ts';
+import type {
+  ControllerRevision,
+  DaemonSet,
+  StatefulSet,
+} from '../../api/schemas/generated/types/api-apps-v1.ts';
 import type { PodTemplateSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { referenceTo } from '../../client/machinery/ownership.ts';
 import { resources } from '../../client/object-ref.ts';
@@ -20,16 +24,25 @@ export interface TemplateRevisions {
   readonly old: readonly ApiObject[];
 }
 
-export function findRevisions(set: ApiObject, revisions: readonly ApiObject[]): TemplateRevisions {
+export function findRevisions(
+  set: ApiObject,
+  revisions: readonly ObjectLike<ControllerRevision>[],
+): TemplateRevisions {
   const template = templateOf(set);
-  const newestFirst = revisions.toSorted((a, b) => numberAt(b, 'revision') - numberAt(a, 'revision'));
+  const newestFirst = revisions.toSorted((a, b) => Number(b.revision ?? 0) - Number(a.revision ?? 0));
   const current = newestFirst.find((one) => isRevisionOf(one, template)) ?? null;
   return { current, old: newestFirst.filter((one) => one !== current) };
 }
 
-export function isRevisionOf(revision: ApiObject, template: PodTemplateSpec): boolean {
-  const { $patch: _, ...stored } = objectAt(revision, 'data', 'spec', 'template');
-  return isSameTemplate(stored as PodTemplateSpec, template, '');
+export function isRevisionOf(revision: ObjectLike<ControllerRevision>, template: PodTemplateSpec): boolean {
+  return isSameTemplate(storedTemplateOf(revision), template, '');
+}
+
+/** The API server does not validate the `data` of a revision. `revisionObject` writes it in this form. */
+export function storedTemplateOf({ data }: ObjectLike<ControllerRevision>): PodTemplateSpec {
+  const patch = data as { spec?: { template?: PodTemplateSpec & { $patch?: string } } } | undefined;
+  const { $patch: _, ...template } = patch?.spec?.template ?? {};
+  return template;
 }
 
 /** The hash in the label of this revision's pods. */
@@ -40,21 +53,21 @@ export function hashOf({ metadata }: ApiObject): string {
 /** Creates the revision of the current template, or makes it the newest one again after an undo. */
 export function planRevision(set: ApiObject, { current, old }: TemplateRevisions): readonly Write[] {
   const of = resources.controllerRevisions;
-  const revision = Math.max(0, ...old.map((one) => numberAt(one, 'revision'))) + 1;
+  const revision = Math.max(0, ...old.map((one) => Number(one.revision ?? 0))) + 1;
   if (current === null) return [{ kind: 'create', of, object: revisionObject(set, revision) }];
-  if (numberAt(current, 'revision') >= revision) return [];
+  if (Number(current.revision ?? 0) >= revision) return [];
   return [{ kind: 'update', of, object: { ...current, revision } }];
 }
 
 /** Deletes the oldest revisions beyond the history limit, except those that still have pods. */
 export function planOldRevisions(
-  set: ObjectLike<DaemonSet>,
+  set: ObjectLike<DaemonSet | StatefulSet>,
   { old }: TemplateRevisions,
   hashesInUse: ReadonlySet<string>,
 ): readonly Write[] {
   const { revisionHistoryLimit = 10 } = set.spec ?? {};
   const unused = old.filter(
-    (one) => !hashesInUse.has(hashOf(one)) && !isSet(one.metadata, 'deletionTimestamp'),
+    (one) => !hashesInUse.has(hashOf(one)) && one.metadata.deletionTimestamp === undefined,
   );
   const surplus = Math.max(0, old.length - revisionHistoryLimit);
   return unused
@@ -63,10 +76,10 @@ export function planOldRevisions(
     .map((one) => removalOf(resources.controllerRevisions, one));
 }
 
-function revisionObject(set: ApiObject, revision: number): ApiObject {
+function revisionObject(set: ObjectLike<DaemonSet | StatefulSet>, revision: number): ApiObject {
   const { name = '', namespace = '', annotations } = set.metadata;
   const template = templateOf(set);
-  const hash = templateHash(template, numberAt(set, 'status', 'collisionCount'));
+  const hash = templateHash(template, set.status?.collisionCount ?? 0);
   return {
     kind: 'ControllerRevision',
     apiVersion: 'apps/v1',
@@ -94,6 +107,6 @@ function patchOf(template: PodTemplateSpec): object {
   return { $patch: 'replace', metadata: sorted, ...others };
 }
 
-function templateOf(set: ObjectLike<DaemonSet>): PodTemplateSpec {
+function templateOf(set: ObjectLike<DaemonSet | StatefulSet>): PodTemplateSpec {
   return set.spec?.template ?? {};
 }

@@ -1,7 +1,9 @@
 /** Reads Helm's record of an unfinished upgrade. It is loaded only for workloads that Helm has installed. */
+
 import { gunzipSync } from 'node:zlib';
 import { parse } from 'yaml';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { hasCondition } from '../../api/objects/object-state.ts';
 import { listAt, objectAt, stringAt, stringsAt } from '../../api/objects/read-path.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { refIn, resources } from '../../client/object-ref.ts';
@@ -70,9 +72,7 @@ async function withoutFailedJobs(client: ApiClient, hooks: readonly unknown[]): 
       namespace,
       fieldSelector: `metadata.name=${name}`,
     });
-    return listAt(items[0], 'status', 'conditions').some(
-      (one) => stringAt(one, 'type') === 'Failed' && stringAt(one, 'status') === 'True',
-    );
+    return hasCondition(items[0], 'Failed');
   };
   const failed = await Promise.all(hooks.map(hasFailed));
   return hooks.filter((_, index) => !failed[index]);

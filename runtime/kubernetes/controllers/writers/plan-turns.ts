@@ -1,6 +1,11 @@
 /** Decides whose turn it is to write to a claim, when a controller wants a new pod. Pure. */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { booleanAt, isSet, listAt, numberAt, objectAt, stringAt } from '../../api/objects/read-path.ts';
+
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import { isDeleted } from '../../api/objects/object-state.ts';
+import type { Deployment, ReplicaSet } from '../../api/schemas/generated/types/api-apps-v1.ts';
+import type { Job } from '../../api/schemas/generated/types/api-batch-v1.ts';
+import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { isFinished } from '../../apiserver/kinds/batch/job-conditions.ts';
 import { controllerOf, isControlledBy } from '../../client/machinery/ownership.ts';
 import { hasEnded } from '../../client/machinery/pod-state.ts';
 import { hashLabel } from '../deployments/revisions.ts';
@@ -13,8 +18,8 @@ export const waitReason = 'WaitsForClaim';
 
 /** The objects of one namespace. */
 export interface Turns extends Neighbourhood {
-  readonly pods: readonly ApiObject[];
-  readonly jobs: readonly ApiObject[];
+  readonly pods: readonly ObjectLike<Pod>[];
+  readonly jobs: readonly ObjectLike<Job>[];
   /** Returns the Deployment, StatefulSet or similar workload that would replace the pod, or null. */
   readonly workloadOf: (pod: ApiObject) => ApiObject | null;
   readonly isNodeReady: (name: string) => boolean;
@@ -29,7 +34,7 @@ export interface Obstacle {
 /** Returns the pods that must end before a pod of the task starts. */
 export function findObstacles(task: ApiObject, turns: Turns): readonly Obstacle[] {
   // The node removes a deleted pod after its files. Without them, no local copy can start it again.
-  const isLeaving = (pod: ApiObject) => numberAt(pod.metadata, 'deletionGracePeriodSeconds') > 0;
+  const isLeaving = (pod: ApiObject) => Number(pod.metadata.deletionGracePeriodSeconds ?? 0) > 0;
   return turns.pods
     .filter((pod) => !hasEnded(pod) || isLeaving(pod))
     .flatMap((pod) => {
@@ -56,10 +61,10 @@ export function explainWait(workload: ApiObject, pod: ApiObject, turns: Turns): 
     const isOfDeletedJob = kind === 'Job' && !turns.jobs.some(({ metadata }) => metadata.uid === uid);
     const isPredecessor =
       isSingle &&
-      isSet(other.metadata, 'deletionTimestamp') &&
+      other.metadata.deletionTimestamp !== undefined &&
       turns.workloadOf(other)?.metadata.uid === workload.metadata.uid;
     // A pod on a lost node may never end. The volume itself must keep it out, as for any failover.
-    if ((isOfDeletedJob || isPredecessor) && turns.isNodeReady(stringAt(other, 'spec', 'nodeName')))
+    if ((isOfDeletedJob || isPredecessor) && turns.isNodeReady(other.spec?.nodeName ?? ''))
       return describeWait(other, claim);
   }
   return null;
@@ -73,21 +78,18 @@ export function describeWait(writer: unknown, claim: string): string {
  * Whether the workload has a newer template than the one from which `owner` makes pods. The controllers need
  * a moment to follow a change, and would otherwise start the old program on migrated data.
  */
-export function isOutdated(owner: ApiObject, workload: ApiObject): boolean {
+export function isOutdated(owner: ObjectLike<ReplicaSet>, workload: ObjectLike<Deployment>): boolean {
   if (workload.kind !== 'Deployment') return owner.metadata.generation !== workload.metadata.generation;
-  const [own, newest] = [objectAt(owner, 'spec', 'template'), objectAt(workload, 'spec', 'template')];
-  return !booleanAt(workload, 'spec', 'paused') && !isSameTemplate(own, newest, hashLabel);
+  const [own, newest] = [owner.spec?.template ?? {}, workload.spec?.template ?? {}];
+  return !workload.spec?.paused && !isSameTemplate(own, newest, hashLabel);
 }
 
 /** Such a Job also keeps its claims between two attempts. */
-export function wantsPods(job: unknown): boolean {
-  const { suspend, parallelism } = objectAt(job, 'spec');
-  const isFinished = listAt(job, 'status', 'conditions').some(
-    (one) => ['Complete', 'Failed'].includes(stringAt(one, 'type')) && stringAt(one, 'status') === 'True',
-  );
-  return !isFinished && !suspend && parallelism !== 0 && !isSet(job, 'metadata', 'deletionTimestamp');
+export function wantsPods(job: Pick<Job, 'metadata' | 'spec' | 'status'>): boolean {
+  const { suspend, parallelism } = job.spec ?? {};
+  return !isFinished(job.status ?? {}) && !suspend && parallelism !== 0 && !isDeleted(job);
 }
 
-function livingIn({ pods }: Turns): readonly ApiObject[] {
+function livingIn({ pods }: Turns): readonly ObjectLike<Pod>[] {
   return pods.filter((pod) => !hasEnded(pod));
 }

@@ -3,13 +3,13 @@
  * pod that must wait is not created at all, so no node can start it, neither by its `nodeName` nor from a
  * local copy.
  */
+
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { isSet } from '../../api/objects/read-path.ts';
+import { hasCondition } from '../../api/objects/object-state.ts';
 import { isStopped } from '../../api/service-commands.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import type { Informers } from '../../client/machinery/informers.ts';
 import { controllerOf } from '../../client/machinery/ownership.ts';
-import { isReady } from '../../client/machinery/pod-state.ts';
 import { eventRecorder, type RecordEvent } from '../../client/machinery/record-events.ts';
 import { type ResourceName, resources } from '../../client/object-ref.ts';
 import { perform, removalOf } from '../../client/writes.ts';
@@ -91,7 +91,7 @@ export class WriterGate {
     const { items } = await manager.list({ ...resources.pods, namespace });
     const obstacles = findObstacles(task, { ...turns, pods: items });
     for (const { pod, workload, claim } of obstacles) {
-      if (isSet(pod.metadata, 'deletionTimestamp')) continue;
+      if (pod.metadata.deletionTimestamp !== undefined) continue;
       await perform(clientOf('job-controller'), removalOf(resources.pods, pod));
       const message = `Stopped the pod ${pod.metadata.name}, because ${titleOf(task)} writes to the PVC ${claim}. If both may write at once, give one of them the annotation ${sharingAnnotation}: "true".`;
       void this.#record(workload, { type: 'Normal', reason: 'StoppedForClaim', message });
@@ -146,10 +146,7 @@ export class WriterGate {
         const owner = ownerOf(pod);
         return owner?.kind === 'ReplicaSet' ? (ownerOf(owner) ?? owner) : owner;
       },
-      isNodeReady: (name) => {
-        const node = informers.of(nodes).lister.get('', name);
-        return node !== null && isReady(node);
-      },
+      isNodeReady: (name) => hasCondition(informers.of(nodes).lister.get('', name), 'Ready'),
     };
   }
 }

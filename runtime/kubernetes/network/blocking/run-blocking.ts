@@ -3,8 +3,8 @@
 import { messageOf } from '../../../base/message-of.ts';
 import { repeat } from '../../../base/repeat.ts';
 import type { Destination } from '../../../config/blocked-destinations.ts';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { listAt, stringAt, stringsAt } from '../../api/objects/read-path.ts';
+import type { ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { Node } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { resources } from '../../client/object-ref.ts';
 import type { NetworkContext } from '../context.ts';
 import { rangesOfNode } from '../node-network.ts';
@@ -64,9 +64,9 @@ export function runBlocking({ blocked, informers, tables, clock, log, signal }: 
   };
 }
 
-function addressesOf(node: ApiObject): readonly string[] {
+function addressesOf(node: ObjectLike<Node>): readonly string[] {
   return [
-    ...listAt(node, 'status', 'addresses').map((entry) => stringAt(entry, 'address')),
-    ...rangesOfNode(stringsAt(node, 'spec', 'podCIDRs')).map(({ nodeAddress }) => nodeAddress),
+    ...(node.status?.addresses ?? []).map((entry) => entry.address),
+    ...rangesOfNode(node.spec?.podCIDRs ?? []).map(({ nodeAddress }) => nodeAddress),
   ];
 }

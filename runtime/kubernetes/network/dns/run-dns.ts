@@ -3,7 +3,6 @@
 import { backoff } from '../../../base/backoff.ts';
 import { pause } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
-import { stringsAt } from '../../api/objects/read-path.ts';
 import { resources } from '../../client/object-ref.ts';
 import { normalAddress, normalRange } from '../addresses.ts';
 import type { NetworkContext } from '../context.ts';
@@ -83,10 +82,7 @@ function clusterNames(options: DnsOptions): ClusterNames {
   const nodes = informers.of(resources.nodes);
   const look = () => {
     const all = nodes.lister.all();
-    const texts = [
-      ...serviceNetworks(options),
-      ...all.flatMap((node) => stringsAt(node, 'spec', 'podCIDRs')),
-    ];
+    const texts = [...serviceNetworks(options), ...all.flatMap((node) => node.spec?.podCIDRs ?? [])];
     const ranges = texts.map(normalRange).filter((range) => range !== null);
     return { ranges, isLost: lostMachines(all, nodeName, members).isLost };
   };

@@ -3,13 +3,15 @@
  * are IPv4 packets on a link that every firewall takes for a pod's. So they need no pod and no container
  * image.
  */
+
 import { keyAnnotation, probeLinks } from '../../../base/cluster-network.ts';
 import { readTextIfPresent } from '../../../base/files/durable.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { type Problem, problemOf, thisNode } from '../../../base/problems/problem.ts';
 import { repeat } from '../../../base/repeat.ts';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { listAt, stringAt } from '../../api/objects/read-path.ts';
+import type { ObjectLike } from '../../api/objects/object-bytes.ts';
+import { hasCondition } from '../../api/objects/object-state.ts';
+import type { Node } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { keyOf, resources } from '../../client/object-ref.ts';
 import { addressInRange } from '../addresses.ts';
 import type { NetworkContext } from '../context.ts';
@@ -162,13 +164,10 @@ class Prober {
   }
 }
 
-function runsPods(node: ApiObject): boolean {
-  const isReady = listAt(node, 'status', 'conditions').some(
-    (condition) => stringAt(condition, 'type') === 'Ready' && stringAt(condition, 'status') === 'True',
-  );
+function runsPods(node: ObjectLike<Node>): boolean {
   return (
-    isReady &&
-    stringAt(node.metadata, 'annotations', keyAnnotation) !== '' &&
+    hasCondition(node, 'Ready') &&
+    Boolean(node.metadata.annotations?.[keyAnnotation]) &&
     addressOf(node)?.includes('.') === true
   );
 }

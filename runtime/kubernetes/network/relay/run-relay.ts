@@ -7,7 +7,6 @@ import { relayPort, type TunnelName } from '../../../base/cluster-network.ts';
 import { hasIPv6 } from '../../../base/has-ipv6.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { repeat } from '../../../base/repeat.ts';
-import { stringsAt } from '../../api/objects/read-path.ts';
 import { keyOf, resources } from '../../client/object-ref.ts';
 import type { NetworkContext } from '../context.ts';
 import { addressOf, type Probe, probeAddress } from '../node-probes.ts';
@@ -51,7 +50,7 @@ export function runRelay(options: RelayOptions, onChange: () => void): Relay {
     await Promise.all([nodes.synced, services.synced]);
     const peers = (needing.size === 0 ? [] : nodes.lister.all()).flatMap((node) => {
       const [name, address] = [keyOf(node), addressOf(node)];
-      const mark = relayMarkOf(stringsAt(node, 'spec', 'podCIDRs')[0] ?? '');
+      const mark = relayMarkOf((node.spec?.podCIDRs ?? [])[0] ?? '');
       return name === options.nodeName || address === null || mark === null ? [] : { name, address, mark };
     });
     const failure = peers.length === 0 ? '' : await write(peers).then(() => '', messageOf);

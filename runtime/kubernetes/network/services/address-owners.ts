@@ -100,7 +100,7 @@ export class AddressOwners {
   }
 
   /** Replaces the host ports of all objects of a kind: pods, or workloads with a template for pods. */
-  putHostPorts(kind: string, objects: readonly Pick<ApiObject, 'metadata'>[]): void {
+  putHostPorts(kind: string, objects: readonly ApiObject[]): void {
     const claims = objects.flatMap((object) => {
       const { namespace = '', name } = object.metadata;
       const rival = { title: `the ${kind} ${namespace}/${name}`, namespace, way: 'hostPort' } as const;

@@ -1,7 +1,9 @@
 /** Reads the ports that pods have at their nodes. Pure. */
+
 import { isLoopback } from '../../../base/ip-address.ts';
-import { objectAt } from '../../api/objects/read-path.ts';
-import type { Pod, PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { DaemonSet, Deployment } from '../../api/schemas/generated/types/api-apps-v1.ts';
+import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { normalAddress } from '../addresses.ts';
 
 /** Returns a port in the form of `nft`. */
@@ -10,10 +12,11 @@ export function portKey(port: number, protocol = 'TCP'): string {
 }
 
 /** Returns the ports that a pod, or the pods of a workload, have at their node. With `hostNetwork`, all. */
-export function hostClaimsOf(object: object): readonly { readonly port: string; readonly address: string }[] {
-  const template = objectAt(object, 'spec', 'template', 'spec');
-  const spec = ('containers' in template ? template : objectAt(object, 'spec')) as Partial<PodSpec>;
-  if (['Succeeded', 'Failed'].includes((object as Pod).status?.phase ?? '')) return [];
+export function hostClaimsOf(
+  object: Pod | ObjectLike<Pod> | ObjectLike<DaemonSet | Deployment>,
+): readonly { readonly port: string; readonly address: string }[] {
+  const spec = object.spec && 'template' in object.spec ? object.spec.template.spec : object.spec;
+  if (spec === undefined || ['Succeeded', 'Failed'].includes((object as Pod).status?.phase ?? '')) return [];
   return [...(spec.initContainers ?? []), ...(spec.containers ?? [])]
     .flatMap(({ ports = [] }) => ports)
     .flatMap(({ containerPort, hostPort = spec.hostNetwork ? containerPort : 0, hostIP = '', protocol }) => {

@@ -5,8 +5,8 @@
 
 import { servingAnnotation } from '../../../base/cluster-network.ts';
 import type { FloatingAddresses } from '../../../config/addons/address-pool.ts';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { listAt, objectAt, stringAt, stringsAt } from '../../api/objects/read-path.ts';
+import type { ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { Node } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { keyOf } from '../../client/object-ref.ts';
 import { type Family, normalAddress } from '../addresses.ts';
 import { gatewayAliasOf, rangesOfNode } from '../node-network.ts';
@@ -17,7 +17,7 @@ import type { Elements } from './service-elements.ts';
 const ports = ['tcp . 80', 'tcp . 443'];
 
 export interface IngressView extends Pick<Viewpoint, 'nodeName' | 'isLost'> {
-  readonly nodes: readonly ApiObject[];
+  readonly nodes: readonly ObjectLike<Node>[];
   readonly floating: FloatingAddresses;
   readonly owners: AddressOwners;
   /** Whether the Service with this key is that of a Gateway. */
@@ -28,7 +28,7 @@ export function ingressElements(family: Family, view: IngressView): Elements {
   const elements = new Map<string, string>();
   for (const [text, node] of destinations(view)) {
     const address = normalAddress(text);
-    const range = rangesOfNode(stringsAt(node, 'spec', 'podCIDRs')).find((one) => one.family === family);
+    const range = rangesOfNode(node?.spec?.podCIDRs ?? []).find((one) => one.family === family);
     if (address?.family !== family || range === undefined) continue;
     const alias = isOfGateway(text, view) ? gatewayAliasOf(text) : null;
     for (const port of ports) {
@@ -45,7 +45,7 @@ export function ingressElements(family: Family, view: IngressView): Elements {
 function destinations(view: IngressView) {
   const { nodes, nodeName, isLost, floating, owners } = view;
   // The mark of an earlier boot counts too, because the ingress starts before a node can renew it.
-  const serving = nodes.filter(({ metadata }) => servingAnnotation in objectAt(metadata, 'annotations'));
+  const serving = nodes.filter(({ metadata }) => servingAnnotation in (metadata.annotations ?? {}));
   const own = serving.find((node) => keyOf(node) === nodeName);
   const nearest = own ?? serving.find((node) => !isLost(keyOf(node), ''));
   // The ingress listens on all addresses of a machine, also on those of other Services.
@@ -56,9 +56,9 @@ function destinations(view: IngressView) {
     // Only this node's kernel can tell its ingress which Gateway's address was dialled.
     ...held.map((address) => [address, isOfGateway(address, view) ? own : nearest] as const),
     ...serving.flatMap((node) =>
-      listAt(node, 'status', 'addresses')
-        .filter((one) => stringAt(one, 'type') === 'InternalIP')
-        .map((one) => [stringAt(one, 'address'), node] as const),
+      (node.status?.addresses ?? [])
+        .filter((one) => one.type === 'InternalIP')
+        .map((one) => [one.address, node] as const),
     ),
   ];
 }

@@ -4,9 +4,8 @@
  * addresses. This file protects its connections to the other nodes, and explains conflicts. Pure.
  */
 
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { listAt, stringAt } from '../../api/objects/read-path.ts';
-import type { Pod, Service } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { Node, Pod, Service } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { isInRanges, normalAddress } from '../addresses.ts';
 import { hostPortsOf } from './host-ports.ts';
 import { loadBalancerAddresses } from './service-elements.ts';
@@ -16,9 +15,9 @@ export function managementKeys(addresses: readonly string[], ports: readonly num
   return new Set(addresses.flatMap((address) => ports.flatMap((port) => keyOf(address, port) ?? [])));
 }
 
-export function addressesOfNodes(nodes: readonly ApiObject[]): readonly string[] {
+export function addressesOfNodes(nodes: readonly ObjectLike<Node>[]): readonly string[] {
   return nodes.flatMap((node) =>
-    listAt(node, 'status', 'addresses').flatMap((one) => normalAddress(stringAt(one, 'address'))?.text ?? []),
+    (node.status?.addresses ?? []).flatMap((one) => normalAddress(one.address)?.text ?? []),
   );
 }
 

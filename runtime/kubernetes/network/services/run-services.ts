@@ -8,9 +8,8 @@ import { messageOf } from '../../../base/message-of.ts';
 import { type Problem, problemIf, problemOf, thisNode } from '../../../base/problems/problem.ts';
 import { repeat } from '../../../base/repeat.ts';
 import type { FloatingAddresses } from '../../../config/addons/address-pool.ts';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { stringsAt } from '../../api/objects/read-path.ts';
-import type { Pod, Service } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { Node, Pod, Service } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { RecordEvent } from '../../client/machinery/record-events.ts';
 import { openWorkQueue } from '../../client/machinery/work-queue.ts';
 import { keyOf, resources } from '../../client/object-ref.ts';
@@ -203,13 +202,13 @@ export function runServices(options: ServicesOptions): { readonly problems: () =
 /** Each node reports only the conflicts with its own addresses. */
 function tellConflicts(
   options: ServicesOptions,
-  nodes: readonly ApiObject[],
+  nodes: readonly ObjectLike<Node>[],
   services: readonly Service[],
 ): void {
   const own = nodes.filter((node) => keyOf(node) === options.nodeName);
   const { clusterRanges, managementKeys: keys } = viewOf(options, own);
   for (const service of services) {
-    const message = whyTooLarge(service, options.services.slices(keyOf(service as ApiObject)));
+    const message = whyTooLarge(service, options.services.slices(keyOf(service)));
     if (message === null) tellConflict(options, service, conflictOfService(service, keys, clusterRanges));
     else if (isForwarded(service))
       void options.tell(service as ApiObject, { type: 'Warning', reason: 'TooManyRules', message });
@@ -261,7 +260,7 @@ function viewOf(
     sharesServiceRange,
     floating: readFloating,
   }: NetworkContext,
-  nodes: readonly ApiObject[],
+  nodes: readonly ObjectLike<Node>[],
 ): View {
   const { isLost, key } = lostMachines(nodes, nodeName, members);
   const own = nodes.find((node) => keyOf(node) === nodeName);
@@ -269,7 +268,7 @@ function viewOf(
   const floating = readFloating?.() ?? { pool: [] };
   const addresses = addressesOfNodes(nodes);
   const keys = managementKeys(addresses.concat(floating.cluster ?? []), managementPorts);
-  const podRanges = nodes.flatMap((node) => stringsAt(node, 'spec', 'podCIDRs'));
+  const podRanges = nodes.flatMap((node) => node.spec?.podCIDRs ?? []);
   // In a shared range, an external address may really be one of the site's network.
   const clusterRanges = serviceRanges
     .filter((range) => range.includes(':') || !sharesServiceRange?.())
@@ -283,7 +282,7 @@ function viewOf(
     podRanges,
     floating,
     nodeAddresses: new Set(addresses),
-    ingressAddresses: stringsAt(own, 'spec', 'podCIDRs').flatMap((range) => ingressSourceOf(range) ?? []),
+    ingressAddresses: (own?.spec?.podCIDRs ?? []).flatMap((range) => ingressSourceOf(range) ?? []),
     managementKeys: keys,
     key: `${zone} ${key} ${[...keys, ...addresses].sort()} ${clusterRanges} ${floating.pool}`,
   };

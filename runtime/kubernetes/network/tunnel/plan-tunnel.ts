@@ -2,11 +2,12 @@
  * Plans how this node reaches the pods of all other nodes: the peers of its WireGuard interface, and the
  * routes. Packets from a peer are accepted only if their source is in the peer's own pod ranges. Pure.
  */
+
 import { isIPv6 } from 'node:net';
 import { keyAnnotation, type TunnelName, tunnelPort } from '../../../base/cluster-network.ts';
 import { isKey, type NodeKey } from '../../../base/files/tunnel-key.ts';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { listAt, stringAt, stringsAt } from '../../api/objects/read-path.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { Node } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { keyOf } from '../../client/object-ref.ts';
 import { normalRange, type Range } from '../addresses.ts';
 import { dnsListener, type NodeRange } from '../node-network.ts';
@@ -28,7 +29,7 @@ export interface ObservedTunnel {
   readonly serviceNetworks: readonly string[];
   readonly ownAddresses: readonly OwnAddress[];
   readonly links: readonly Link[];
-  readonly nodes: readonly ApiObject[];
+  readonly nodes: readonly ObjectLike<Node>[];
 }
 
 export interface TunnelPlan {
@@ -83,8 +84,8 @@ export function planTunnel(observed: ObservedTunnel): TunnelPlan {
 }
 
 /** Returns null if the node has not published its key yet, or has no pod range. */
-function peerOf(node: ApiObject, own: readonly OwnAddress[], inside: readonly Range[]): string | null {
-  const publicKey = stringAt(node.metadata, 'annotations', keyAnnotation);
+function peerOf(node: ObjectLike<Node>, own: readonly OwnAddress[], inside: readonly Range[]): string | null {
+  const publicKey = node.metadata.annotations?.[keyAnnotation] ?? '';
   const ranges = rangesIn(podRangesOf(node));
   if (!isKey(publicKey) || ranges.length === 0) return null;
   const endpoint = endpointOf(node, own, inside);
@@ -111,15 +112,19 @@ function mtuOf(
   return sizes.length === 0 ? mtuOver(links) : Math.min(...sizes);
 }
 
-function endpointOf(node: ApiObject, own: readonly OwnAddress[], inside: readonly Range[]): string | null {
-  const addresses = listAt(node, 'status', 'addresses')
-    .filter((entry) => stringAt(entry, 'type') === 'InternalIP')
-    .map((entry) => stringAt(entry, 'address'));
+function endpointOf(
+  node: ObjectLike<Node>,
+  own: readonly OwnAddress[],
+  inside: readonly Range[],
+): string | null {
+  const addresses = (node.status?.addresses ?? [])
+    .filter((entry) => entry.type === 'InternalIP')
+    .map((entry) => entry.address);
   return chooseEndpoint(addresses, own, inside);
 }
 
-function podRangesOf(node: ApiObject): readonly string[] {
-  return stringsAt(node, 'spec', 'podCIDRs');
+function podRangesOf(node: ObjectLike<Node>): readonly string[] {
+  return node.spec?.podCIDRs ?? [];
 }
 
 function rangesIn(texts: readonly string[]): readonly Range[] {

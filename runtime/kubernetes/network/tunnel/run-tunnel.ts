@@ -9,7 +9,6 @@ import { openNodeKey } from '../../../base/files/tunnel-key.ts';
 import { hasIPv6 } from '../../../base/has-ipv6.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { repeat } from '../../../base/repeat.ts';
-import { stringAt } from '../../api/objects/read-path.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { openWorkQueue } from '../../client/machinery/work-queue.ts';
 import { resources } from '../../client/object-ref.ts';
@@ -106,7 +105,7 @@ function publishKey(
     work: async () => {
       await nodes.synced;
       const own = nodes.lister.byKey(nodeName);
-      if (own === null || stringAt(own.metadata, 'annotations', keyAnnotation) === publicKey) return;
+      if (own === null || (own.metadata.annotations?.[keyAnnotation] ?? '') === publicKey) return;
       const body = { metadata: { annotations: { [keyAnnotation]: publicKey } } };
       await api.patch({ ...resources.nodes, namespace: '', name: nodeName }, { kind: 'merge', body });
     },

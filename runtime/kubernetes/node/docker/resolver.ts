@@ -1,5 +1,4 @@
 /** Gives a pod Docker's resolver, whose address the settings of nginx and other proxies name. */
-import { listAt, objectAt, stringAt } from '../../api/objects/read-path.ts';
 import type { PodActorParts } from '../pods/actor-parts.ts';
 
 /** Without it, the kernel would not send a question from 127.0.0.1 to the node. */
@@ -7,15 +6,19 @@ export const resolverSysctls = { 'net.ipv4.conf.eth0.route_localnet': '1' };
 
 const table = 'ip trivet-resolver';
 
+/** The part of containerd's verbose status of a sandbox that has the paths of its namespaces. */
+interface SandboxInfo {
+  readonly runtimeSpec?: { linux?: { namespaces?: readonly { type: string; path?: string }[] } };
+}
+
 /** Writes rules in the pod's own network. To the node, their questions look like any others. */
 export async function addResolver(
   { engine, ask, node }: Pick<PodActorParts, 'engine' | 'ask' | 'node'>,
   podSandboxId: string,
 ): Promise<void> {
   const { info } = await engine.podSandboxStatus({ podSandboxId, verbose: true });
-  const network = listAt(JSON.parse(info.info ?? '{}'), 'runtimeSpec', 'linux', 'namespaces').find(
-    (one) => objectAt(one).type === 'network',
-  );
+  const { runtimeSpec }: SandboxInfo = JSON.parse(info.info ?? '{}');
+  const network = runtimeSpec?.linux?.namespaces?.find(({ type }) => type === 'network');
   const { dnsAddress } = node();
   const input = `table ${table}
 delete table ${table}
@@ -30,5 +33,5 @@ table ${table} {
   }
 }
 `;
-  await ask({ operation: 'nft', input, namespace: stringAt(network, 'path') });
+  await ask({ operation: 'nft', input, namespace: network?.path ?? '' });
 }

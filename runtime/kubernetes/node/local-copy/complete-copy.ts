@@ -6,7 +6,6 @@
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/logging/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
-import { stringAt } from '../../api/objects/read-path.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import type { Informer } from '../../client/machinery/informer.ts';
 import { controllerOf } from '../../client/machinery/ownership.ts';
@@ -69,7 +68,5 @@ async function readStrategy(
   if (owner.kind !== 'Deployment') return '';
   const deployment = await api.find({ ...resources.deployments, namespace, name: owner.name });
   const findClaim = (key: string) => copy.records.get(`persistentvolumeclaims/${key}`);
-  return isSingleWriter(deployment, findClaim)
-    ? 'Recreate'
-    : stringAt(deployment, 'spec', 'strategy', 'type');
+  return isSingleWriter(deployment, findClaim) ? 'Recreate' : (deployment?.spec?.strategy?.type ?? '');
 }

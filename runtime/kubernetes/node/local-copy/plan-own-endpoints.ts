@@ -1,6 +1,6 @@
 /** Computes the endpoints of this node's pods, as the controller would. Pure. */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { listAt, stringAt } from '../../api/objects/read-path.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { EndpointSlice } from '../../api/schemas/generated/types/api-discovery-v1.ts';
 import { planSlices, sliceManager } from '../../controllers/endpoints/plan-slices.ts';
 import { serviceOfSlice } from '../../controllers/endpoints/write-slices.ts';
 
@@ -10,7 +10,7 @@ export interface ObservedEndpoints {
   readonly pods: readonly ApiObject[];
   readonly services: readonly ApiObject[];
   /** The EndpointSlices that the API has reported last. */
-  readonly slices: readonly ApiObject[];
+  readonly slices: readonly ObjectLike<EndpointSlice>[];
 }
 
 /** Returns all EndpointSlices. Endpoints on other nodes, and slices that users have written, stay. */
@@ -21,10 +21,10 @@ export function planOwnEndpoints({
   slices,
 }: ObservedEndpoints): readonly ApiObject[] {
   const ofOthers = slices.map((slice) => {
-    const all = listAt(slice, 'endpoints');
-    const endpoints = all.filter((endpoint) => stringAt(endpoint, 'nodeName') !== nodeName);
+    const all = slice.endpoints ?? [];
+    const endpoints = all.filter((endpoint) => (endpoint.nodeName ?? '') !== nodeName);
     const stays = endpoints.length === all.length || serviceOfSlice(slice, sliceManager) === null;
-    return stays ? slice : ({ ...slice, endpoints } as ApiObject);
+    return stays ? slice : { ...slice, endpoints };
   });
   const byNamespace = Map.groupBy(pods, ({ metadata }) => metadata.namespace);
   const own = services.flatMap((service) =>
@@ -35,9 +35,13 @@ export function planOwnEndpoints({
 
 function slicesOf(service: ApiObject, pods: readonly ApiObject[]): readonly ApiObject[] {
   return planSlices({ service, pods, slices: [], zones: new Map() }).flatMap((write, index) => {
-    if (write.kind !== 'create' || listAt(write.object, 'endpoints').length === 0) return [];
+    if (write.kind !== 'create' || !hasEndpoints(write.object)) return [];
     // No object of the API can have a name with a colon.
     const name = `${service.metadata.name}:${index}`;
     return [{ ...write.object, metadata: { ...write.object.metadata, name } }];
   });
+}
+
+function hasEndpoints({ endpoints }: ObjectLike<EndpointSlice>): boolean {
+  return (endpoints ?? []).length > 0;
 }

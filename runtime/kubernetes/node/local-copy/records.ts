@@ -1,9 +1,14 @@
 /** Decides which records the local copy holds, and what they contain. Pure. */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { listAt, objectAt, stringAt } from '../../api/objects/read-path.ts';
-import type { PersistentVolume, Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type {
+  Node,
+  PersistentVolume,
+  PersistentVolumeClaim,
+  Pod,
+} from '../../api/schemas/generated/types/api-core-v1.ts';
 import { controllerOf } from '../../client/machinery/ownership.ts';
-import { isFinal } from '../plan/phase.ts';
+import { isActive } from '../../client/machinery/pod-state.ts';
 import type { TokenProjection } from '../volumes/plan-files.ts';
 import { namesInVariables, namesInVolumes } from '../volumes/source-names.ts';
 
@@ -43,7 +48,7 @@ export function tokenKey({ metadata }: Pod, { audience = '', path }: TokenProjec
 
 /** The key of the strategy by which the pod's ReplicaSet is replaced; null for other pods. */
 export function strategyKey(pod: Pod): string | null {
-  const { kind, apiVersion, name } = controllerOf(pod as ApiObject) ?? {};
+  const { kind, apiVersion, name } = controllerOf(pod) ?? {};
   const isReplica = kind === 'ReplicaSet' && apiVersion === 'apps/v1';
   return isReplica ? `strategies/${pod.metadata?.namespace}/${name}` : null;
 }
@@ -54,8 +59,10 @@ export function runtimeClassKey({ spec }: Pod): string | null {
 
 /** Returns the key of the PersistentVolume to which a claim of the pod is bound. */
 export function volumeKey(records: Records, { metadata }: Pod, claimName: string): string {
-  const claim = records.get(`persistentvolumeclaims/${metadata?.namespace}/${claimName}`);
-  return `persistentvolumes//${stringAt(claim, 'spec', 'volumeName')}`;
+  const claim = records.get(`persistentvolumeclaims/${metadata?.namespace}/${claimName}`) as
+    | PersistentVolumeClaim
+    | undefined;
+  return `persistentvolumes//${claim?.spec?.volumeName ?? ''}`;
 }
 
 /** Returns the keys of the records that no pod needs. */
@@ -98,12 +105,11 @@ function neededKeys(records: Records, pod: Pod): readonly (string | null)[] {
  */
 export function recordOf(resource: string, object: ApiObject): ApiObject | null {
   const { resourceVersion, managedFields, ...metadata } = object.metadata;
-  if (resource === 'pods' && (metadata.deletionTimestamp || isFinal(stringAt(object, 'status', 'phase'))))
-    return null;
+  if (resource === 'pods' && !isActive(object)) return null;
   if (resource !== 'nodes') return { ...object, metadata };
-  const addresses = listAt(object, 'status', 'addresses');
-  const daemonEndpoints = objectAt(object, 'status', 'daemonEndpoints');
-  return { ...object, metadata, status: { addresses, daemonEndpoints } } as ApiObject;
+  const node: ObjectLike<Node> = object;
+  const { addresses = [], daemonEndpoints = {} } = node.status ?? {};
+  return { ...object, metadata, status: { addresses, daemonEndpoints } };
 }
 
 /** Leaves out pods that have no sandbox yet, because they change again within seconds. */

@@ -4,7 +4,6 @@
  * harm. Pure.
  */
 
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import type { PersistentVolume, Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { controllerOf } from '../../client/machinery/ownership.ts';
 import { type Records, strategyKey, volumeKey } from './records.ts';
@@ -15,7 +14,7 @@ export const startAnnotation = 'trivet/start-without-quorum';
 export function whyPodWaits(pod: Pod, records: Records): string | null {
   const wanted = pod.metadata?.annotations?.[startAnnotation];
   if (wanted !== undefined) return wanted === 'true' ? null : 'its annotation';
-  const { kind = null } = controllerOf(pod as ApiObject) ?? {};
+  const { kind = null } = controllerOf(pod) ?? {};
   const volumes = volumesOf(pod, records);
   if (volumes.some(isExclusiveCsi)) return 'a CSI volume for one node';
   if (kind === null || kind === 'DaemonSet' || kind === 'ReplicationController') return null;

@@ -1,10 +1,11 @@
 /**
  * The objects NodeMetrics and PodMetrics, and their tables. (k8s.io/metrics/pkg/apis/metrics/v1beta1) Pure.
  */
+
 import { timeOf } from '../../../base/clock.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { listAt, stringAt } from '../../api/objects/read-path.ts';
 import { sumInNanos, writeQuantity } from '../../api/quantities.ts';
+import type { NodeMetrics, PodMetrics } from '../../api/schemas/generated/types/metrics-v1beta1.ts';
 import { column, name, printer, text } from '../../apiserver/tables/printer.ts';
 import type { NodeUsage, Usage } from './usage.ts';
 
@@ -58,5 +59,6 @@ function quantitiesOf({ nanocores, memoryBytes }: Usage) {
 }
 
 function totalOf(object: unknown, resource: string): bigint {
-  return sumInNanos([object, ...listAt(object, 'containers')].map((one) => stringAt(one, 'usage', resource)));
+  const { usage, containers = [] } = object as Partial<NodeMetrics> & Pick<Partial<PodMetrics>, 'containers'>;
+  return sumInNanos([{ usage }, ...containers].map((one) => one.usage?.[resource] ?? ''));
 }

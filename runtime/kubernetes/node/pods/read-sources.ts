@@ -1,7 +1,6 @@
 /** Reads the ConfigMaps, Secrets and tokens that a pod's containers and volumes need. */
 import type { ConfigMap, Pod, Secret, Service } from '../../api/schemas/generated/types/api-core-v1.ts';
-import { ApiError } from '../../api/status.ts';
-import { isNamespaceTerminating } from '../../client/answers.ts';
+import { isNamespaceTerminating, nullIfMissing } from '../../client/answers.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { resources } from '../../client/object-ref.ts';
 import { ConfigError } from '../container/config-error.ts';
@@ -150,7 +149,5 @@ function keyOf({ audience = '', path }: TokenProjection): string {
 
 /** A namespace that is being deleted issues no tokens. Its service accounts will soon be missing too. */
 function ignoreMissing(error: unknown): null {
-  if (isNamespaceTerminating(error)) return null;
-  if (error instanceof ApiError && error.reason === 'NotFound') return null;
-  throw error;
+  return isNamespaceTerminating(error) ? null : nullIfMissing(error);
 }

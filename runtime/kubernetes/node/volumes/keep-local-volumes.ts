@@ -6,7 +6,7 @@
 
 import { randomFraction } from '../../../base/host/random.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { isSet, listAt } from '../../api/objects/read-path.ts';
+import { annotationOf } from '../../api/objects/object-state.ts';
 import type { PersistentVolume } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { type ControllerDependencies, runController } from '../../client/machinery/controller.ts';
@@ -14,7 +14,6 @@ import { openInformers } from '../../client/machinery/informers.ts';
 import { keyOf, resources } from '../../client/object-ref.ts';
 import { directoryFinalizer } from '../../controllers/volumes/local-class.ts';
 import {
-  annotationOf,
   dataAnnotation,
   isLocalVolume,
   isLost,
@@ -75,8 +74,8 @@ export async function keepLocalVolume(options: LocalVolumesOptions, volume: Volu
   };
   if (data.kind === 'diskMissing') return;
   // A deleted volume keeps its data for as long as it has its claim.
-  if (isSet(volume.metadata, 'deletionTimestamp') && volume.status?.phase !== 'Bound') {
-    if (!listAt(volume.metadata, 'finalizers').includes(directoryFinalizer)) return;
+  if (volume.metadata.deletionTimestamp !== undefined && volume.status?.phase !== 'Bound') {
+    if (!volume.metadata.finalizers?.includes(directoryFinalizer)) return;
     if (data.kind === 'found') await reclaim(options, volume, data.path);
     else unlinkVolumeData(podsDirectory, entryOf(volume));
     await volumes.update(resources.persistentVolumes, withoutDirectoryFinalizer(volume));

@@ -1,14 +1,15 @@
 /** Creates the directory of a volume of the class `local`, only once, and limits its size. */
+
 import path from 'node:path';
 import { syncDirectory } from '../../../base/files/durable.ts';
 import { type AskHelper, HelperError } from '../../../base/helper.ts';
 import { messageOf } from '../../../base/message-of.ts';
+import { annotationOf } from '../../api/objects/object-state.ts';
 import type { PersistentVolume } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { resources } from '../../client/object-ref.ts';
 import { bytesOf } from '../../controllers/volumes/find-volume.ts';
 import {
-  annotationOf,
   dataAnnotation,
   enforceAnnotation,
   explainLoss,

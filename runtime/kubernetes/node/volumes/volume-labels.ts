@@ -10,9 +10,10 @@ import { makeDirectoryDurably, readTextIfPresent, writeFileDurably } from '../..
 import { rmSync } from '../../../base/host/files.ts';
 import { defineRecord } from '../../../base/records/record.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { annotationOf } from '../../api/objects/object-state.ts';
 import { leftoverKinds, leftoverOf } from '../../controllers/volumes/copy-marks.ts';
 import { claimOf, volumeSpecOf } from '../../controllers/volumes/find-volume.ts';
-import { annotationOf, limitAnnotation } from '../../controllers/volumes/local-state.ts';
+import { limitAnnotation } from '../../controllers/volumes/local-state.ts';
 import { recordOf } from '../../controllers/volumes/replicated-class.ts';
 
 const objectName = z.string().regex(/^[a-z0-9][a-z0-9.-]*$/);

@@ -5,8 +5,12 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { stringAt } from '../../api/objects/read-path.ts';
-import type { Service } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type {
+  PersistentVolume,
+  PersistentVolumeClaim,
+  Service,
+} from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { CSINode, StorageClass } from '../../api/schemas/generated/types/api-storage-v1.ts';
 import type { HostPort } from '../../apiserver/kinds/core/pods/host-ports.ts';
 import type { Lister } from '../../client/machinery/object-index.ts';
 import { type NodeFacts, nodeFacts } from './node-facts.ts';
@@ -50,11 +54,11 @@ interface Placed {
 /** @param listers the objects that the snapshot reads directly from the informers */
 export function clusterState(listers: {
   readonly namespaces: Lister;
-  readonly services: Lister;
-  readonly claims: Lister;
-  readonly volumes: Lister;
-  readonly classes: Lister;
-  readonly csiNodes: Lister;
+  readonly services: Lister<Service>;
+  readonly claims: Lister<PersistentVolumeClaim>;
+  readonly volumes: Lister<PersistentVolume>;
+  readonly classes: Lister<StorageClass>;
+  readonly csiNodes: Lister<CSINode>;
   readonly csi?: Snapshot['csi'];
 }): ClusterState {
   const nodes = new Map<string, NodeRecord>();
@@ -143,11 +147,11 @@ export function clusterState(listers: {
       groupsIn: groups.inNamespace,
       groupsWithAffinity: groups.withAffinity,
       nodesWithImage: (name) => imageCounts.get(name) ?? 0,
-      servicesIn: (namespace) => listers.services.inNamespace(namespace) as readonly Service[],
+      servicesIn: listers.services.inNamespace,
       claim: (namespace, name) => listers.claims.get(namespace, name),
       volume: (name) => listers.volumes.get('', name),
       volumes: listers.volumes.all,
-      classOf: (claim) => listers.classes.get('', stringAt(claim, 'spec', 'storageClassName')),
+      classOf: (claim) => listers.classes.get('', claim.spec?.storageClassName ?? ''),
       csiNode: (name) => listers.csiNodes.get('', name),
       csi: listers.csi ?? (() => null),
       nodesOfClaim: (namespace, name) => new Set(claimUsers.get(`${namespace}/${name}`)?.values()),

@@ -1,6 +1,5 @@
 /** Reads from a pod what the scheduler needs to know about it. Pure. */
 import type { ObjectLike } from '../../api/objects/object-bytes.ts';
-import { isSet } from '../../api/objects/read-path.ts';
 import type { Affinity, Pod, PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { Labels } from '../../api/selectors/label-selector.ts';
 import { type HostPort, hostPortsOf } from '../../apiserver/kinds/core/pods/host-ports.ts';
@@ -48,7 +47,7 @@ export function podFacts(object: ObjectLike<Pod>): PodFacts {
     labels: metadata?.labels ?? {},
     owner: owner?.uid ?? '',
     ownerKind: owner?.kind ?? '',
-    isTerminating: isSet(metadata, 'deletionTimestamp'),
+    isTerminating: metadata.deletionTimestamp !== undefined,
     priority: spec.priority ?? 0,
     spec,
     affinity: spec.affinity ?? {},

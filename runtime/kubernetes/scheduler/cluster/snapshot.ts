@@ -3,9 +3,20 @@
  * change it.
  */
 
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import type { Affinity, Service } from '../../api/schemas/generated/types/api-core-v1.ts';
-import type { CSIDriver, CSIStorageCapacity } from '../../api/schemas/generated/types/api-storage-v1.ts';
+import type { ObjectLike, Typed } from '../../api/objects/object-bytes.ts';
+import type {
+  Affinity,
+  PersistentVolume,
+  PersistentVolumeClaim,
+  Service,
+} from '../../api/schemas/generated/types/api-core-v1.ts';
+import type {
+  CSIDriver,
+  CSINode,
+  CSIStorageCapacity,
+  StorageClass,
+  VolumeAttachment,
+} from '../../api/schemas/generated/types/api-storage-v1.ts';
 import type { Labels } from '../../api/selectors/label-selector.ts';
 import type { HostPort } from '../../apiserver/kinds/core/pods/host-ports.ts';
 import type { Lister } from '../../client/machinery/object-index.ts';
@@ -21,13 +32,13 @@ export interface Snapshot {
   /** The number of nodes that have a container image. */
   readonly nodesWithImage: (name: string) => number;
   readonly servicesIn: (namespace: string) => readonly Service[];
-  readonly claim: (namespace: string, name: string) => ApiObject | null;
-  readonly volume: (name: string) => ApiObject | null;
-  readonly volumes: () => readonly ApiObject[];
+  readonly claim: (namespace: string, name: string) => Typed<PersistentVolumeClaim> | null;
+  readonly volume: (name: string) => Typed<PersistentVolume> | null;
+  readonly volumes: () => readonly Typed<PersistentVolume>[];
   /** The StorageClass of a claim. */
-  readonly classOf: (claim: ApiObject) => ApiObject | null;
+  readonly classOf: (claim: ObjectLike<PersistentVolumeClaim>) => Typed<StorageClass> | null;
   /** The CSINode of a node, which lists the node's CSI drivers. */
-  readonly csiNode: (name: string) => ApiObject | null;
+  readonly csiNode: (name: string) => Typed<CSINode> | null;
   /** Null in a cluster without drivers. */
   readonly csi: () => DriverObjects | null;
   /** The nodes with pods that use this claim. */
@@ -39,7 +50,7 @@ export interface Snapshot {
 export interface DriverObjects {
   readonly drivers: Lister<CSIDriver>;
   readonly capacities: Lister<CSIStorageCapacity>;
-  readonly attachments: Lister;
+  readonly attachments: Lister<VolumeAttachment>;
 }
 
 /**

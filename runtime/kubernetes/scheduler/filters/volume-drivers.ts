@@ -2,8 +2,8 @@
  * Keeps pods with CSI volumes from nodes that call no drivers, and from nodes where the driver reports too
  * little space for a new volume. (pkg/scheduler/framework/plugins/volumebinding) Pure.
  */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { stringAt } from '../../api/objects/read-path.ts';
+import type { ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { PersistentVolumeClaim } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { selects } from '../../apiserver/kinds/meta/selection.ts';
 import { driverOf, selectedNodeOf } from '../../controllers/volumes/external-volumes.ts';
 import { bytesOf, claimSpecOf, reaches, volumesFor } from '../../controllers/volumes/find-volume.ts';
@@ -17,8 +17,8 @@ export const volumeDrivers: Filter = {
   helpedBy: ['claim'],
   prepare: ({ namespace, claims: names, spec }, cluster) => {
     const claims = names.flatMap((name) => cluster.claim(namespace, name) ?? []);
-    const needsDriver = (claim: ApiObject): boolean =>
-      driverOf(cluster.volume(stringAt(claim, 'spec', 'volumeName'))) !== '' ||
+    const needsDriver = (claim: ObjectLike<PersistentVolumeClaim>): boolean =>
+      driverOf(cluster.volume(claim.spec?.volumeName ?? '')) !== '' ||
       futureDriverOf(claim, cluster) !== null;
     if (!claims.some(needsDriver) && !spec.volumes?.some(({ csi }) => csi)) return null;
     const tests = claims
@@ -29,12 +29,15 @@ export const volumeDrivers: Filter = {
 };
 
 /** The CSIDriver that will make the volume of an unbound claim. */
-function futureDriverOf(claim: ApiObject, cluster: Snapshot) {
-  if (stringAt(claim, 'spec', 'volumeName') !== '') return null;
-  return cluster.csi()?.drivers.byKey(stringAt(cluster.classOf(claim), 'provisioner')) ?? null;
+function futureDriverOf(claim: ObjectLike<PersistentVolumeClaim>, cluster: Snapshot) {
+  if (claim.spec?.volumeName) return null;
+  return cluster.csi()?.drivers.byKey(cluster.classOf(claim)?.provisioner ?? '') ?? null;
 }
 
-function testCapacity(claim: ApiObject, cluster: Snapshot): (node: NodeFacts) => boolean {
+function testCapacity(
+  claim: ObjectLike<PersistentVolumeClaim>,
+  cluster: Snapshot,
+): (node: NodeFacts) => boolean {
   const { storageClassName, resources } = claimSpecOf(claim);
   const wanted = bytesOf(resources?.requests?.storage);
   const existing = volumesFor(claim, cluster.volumes());

@@ -3,8 +3,8 @@
  * (pkg/scheduler/framework/plugins/nodevolumelimits) Pure.
  */
 
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { isSet, listAt, numberAt, stringAt } from '../../api/objects/read-path.ts';
+import type { ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { PersistentVolume } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { keyOf, splitKey } from '../../client/object-ref.ts';
 import { driverOf } from '../../controllers/volumes/external-volumes.ts';
 import type { Snapshot } from '../cluster/snapshot.ts';
@@ -26,25 +26,23 @@ export const volumeLimits: Filter = {
     );
     if (wanted.length === 0) return null;
     // A volume takes its slot until it is detached, which can be long after the end of its pod.
-    const attachments = Map.groupBy(cluster.csi()?.attachments.all() ?? [], (one) =>
-      stringAt(one, 'spec', 'nodeName'),
-    );
+    const attachments = Map.groupBy(cluster.csi()?.attachments.all() ?? [], (one) => one.spec.nodeName);
     return (node) => {
-      const limited = listAt(cluster.csiNode(node.facts.name), 'spec', 'drivers').filter((driver) =>
-        isSet(driver, 'allocatable', 'count'),
+      const limited = (cluster.csiNode(node.facts.name)?.spec.drivers ?? []).filter(
+        (driver) => driver.allocatable?.count !== undefined,
       );
       if (limited.length === 0) return fits;
       const present = [
         ...[...node.claims.keys()].map((key) => volumeOf(cluster, key)),
         ...(attachments.get(node.facts.name) ?? []).map((one) =>
-          identify(cluster.volume(stringAt(one, 'spec', 'source', 'persistentVolumeName'))),
+          identify(cluster.volume(one.spec.source.persistentVolumeName ?? '')),
         ),
       ].filter((one) => one !== null);
       const isExceeded = limited.some((driver) => {
-        const name = stringAt(driver, 'name');
+        const name = driver.name;
         const after = countOf(name, [...present, ...wanted]);
         // A pod that only shares volumes of the node fits, even if the node is above its limit already.
-        return after > countOf(name, present) && after > numberAt(driver, 'allocatable', 'count');
+        return after > countOf(name, present) && after > (driver.allocatable?.count ?? 0);
       });
       return isExceeded ? isFull : fits;
     };
@@ -60,13 +58,13 @@ function volumeOf(cluster: Snapshot, key: string): DriverVolume | null {
   const { namespace, name } = splitKey(key);
   const claim = cluster.claim(namespace, name);
   if (claim === null) return null;
-  const volume = cluster.volume(stringAt(claim, 'spec', 'volumeName'));
+  const volume = cluster.volume(claim.spec?.volumeName ?? '');
   if (volume !== null) return identify(volume);
-  const driver = stringAt(cluster.classOf(claim), 'provisioner');
+  const driver = cluster.classOf(claim)?.provisioner ?? '';
   return driver === '' ? null : { driver, id: `claim ${key}` };
 }
 
-function identify(volume: ApiObject | null): DriverVolume | null {
+function identify(volume: ObjectLike<PersistentVolume> | null): DriverVolume | null {
   const driver = driverOf(volume);
-  return driver === '' ? null : { driver, id: `handle ${stringAt(volume, 'spec', 'csi', 'volumeHandle')}` };
+  return driver === '' ? null : { driver, id: `handle ${volume?.spec?.csi?.volumeHandle ?? ''}` };
 }

@@ -3,7 +3,6 @@
  * zones listed in its volume's labels.
  * (pkg/scheduler/framework/plugins/volumerestrictions, volumezone) Pure.
  */
-import { stringAt, stringsAt } from '../../api/objects/read-path.ts';
 import { labelAt } from '../rules/label-rules.ts';
 import { type Filter, fits } from './filter.ts';
 
@@ -19,7 +18,7 @@ export const singlePodClaims: Filter = {
   helpedBy: ['podRemoved'],
   prepare: ({ namespace, claims }, cluster) => {
     const isTaken = (name: string): boolean =>
-      stringsAt(cluster.claim(namespace, name), 'spec', 'accessModes').includes('ReadWriteOncePod') &&
+      (cluster.claim(namespace, name)?.spec?.accessModes ?? []).includes('ReadWriteOncePod') &&
       cluster.nodesOfClaim(namespace, name).size > 0;
     return claims.some(isTaken) ? isInUse : null;
   },
@@ -29,7 +28,7 @@ export const volumeZones: Filter = {
   helpedBy: ['claim'],
   prepare: ({ namespace, claims }, cluster) => {
     const rules = claims
-      .map((name) => cluster.volume(stringAt(cluster.claim(namespace, name), 'spec', 'volumeName')))
+      .map((name) => cluster.volume(cluster.claim(namespace, name)?.spec?.volumeName ?? ''))
       .flatMap((volume) => Object.entries(volume?.metadata.labels ?? {}))
       .filter(([key]) => zoneKeys.includes(key));
     if (rules.length === 0) return null;

@@ -4,9 +4,8 @@
  * (pkg/scheduler/framework/plugins/volumebinding) Pure.
  */
 
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { isSet, stringAt } from '../../api/objects/read-path.ts';
-import type { StorageClass } from '../../api/schemas/generated/types/api-storage-v1.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { PersistentVolumeClaim } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { keyOf, splitKey } from '../../client/object-ref.ts';
 import { isExclusiveDisk, isExternal, selectedNodeOf } from '../../controllers/volumes/external-volumes.ts';
 import { noProvisioner, reaches, volumesFor, waitsForPod } from '../../controllers/volumes/find-volume.ts';
@@ -52,12 +51,12 @@ function testGate(cluster: Snapshot, { namespace, labels, spec }: PodFacts, name
 function testClaim(cluster: Snapshot, namespace: string, name: string): NodeTest {
   const claim = cluster.claim(namespace, name);
   if (claim === null) return () => [`persistentvolumeclaim "${name}" not found`];
-  if (isSet(claim.metadata, 'deletionTimestamp'))
+  if (claim.metadata.deletionTimestamp !== undefined)
     return () => [`persistentvolumeclaim "${name}" is being deleted`];
   if (awaitedNodesOf(claim) > 0)
     return () => [`persistentvolumeclaim "${name}" is restored when the other machines have joined`];
   if (isSwitching(claim)) return () => [`persistentvolumeclaim "${name}" is getting a new volume`];
-  const volumeName = stringAt(claim, 'spec', 'volumeName');
+  const volumeName = claim.spec?.volumeName ?? '';
   if (volumeName === '') return testUnbound(cluster, claim, cluster.nodesOfClaim(namespace, name));
   const volume = cluster.volume(volumeName);
   if (volume === null) return () => [`persistentvolume "${volumeName}" not found`];
@@ -73,9 +72,13 @@ function testClaim(cluster: Snapshot, namespace: string, name: string): NodeTest
 }
 
 /** @param nodes the nodes of other pods that use the claim. The claim gets its volume there. */
-function testUnbound(cluster: Snapshot, claim: ApiObject, nodes: ReadonlySet<string>): NodeTest {
+function testUnbound(
+  cluster: Snapshot,
+  claim: ObjectLike<PersistentVolumeClaim>,
+  nodes: ReadonlySet<string>,
+): NodeTest {
   const storageClass = cluster.classOf(claim);
-  const { provisioner, allowedTopologies } = (storageClass ?? {}) as Partial<StorageClass>;
+  const { provisioner, allowedTopologies } = storageClass ?? {};
   const needsPod =
     provisioner === localProvisioner
       ? volumesFor(claim, cluster.volumes()).length === 0
@@ -121,7 +124,7 @@ function testSupply(cluster: Snapshot, keys: readonly string[]): NodeTest {
 function volumesToChoose(cluster: Snapshot, key: string): readonly ApiObject[] | null {
   const { namespace, name } = splitKey(key);
   const claim = cluster.claim(namespace, name);
-  if (claim === null || stringAt(claim, 'spec', 'volumeName') !== '') return null;
-  const hasProvisioner = stringAt(cluster.classOf(claim), 'provisioner') !== noProvisioner;
+  if (claim === null || claim.spec?.volumeName) return null;
+  const hasProvisioner = cluster.classOf(claim)?.provisioner !== noProvisioner;
   return hasProvisioner ? null : volumesFor(claim, cluster.volumes());
 }

@@ -1,6 +1,6 @@
 import t from 'tap';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { objectIndex } from '../../client/machinery/object-index.ts';
+import { listerOf } from '../../client/machinery/object-index.ts';
 import { clusterState } from '../cluster/cluster-state.ts';
 import { podFacts } from '../cluster/pod-facts.ts';
 import { readProfile } from '../profiles/read-profiles.ts';
@@ -23,7 +23,7 @@ function find(
   nodes: Readonly<Record<string, readonly Running[]>>,
   budgets: readonly ApiObject[] = [],
 ): string {
-  const { lister } = objectIndex();
+  const lister = listerOf<never>([]);
   const state = clusterState({
     services: lister,
     namespaces: lister,

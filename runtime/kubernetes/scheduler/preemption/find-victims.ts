@@ -2,10 +2,11 @@
  * Finds the victims: the pods to preempt so that a pod with a higher priority fits on a node. Chooses as few
  * victims as possible, and respects disruption budgets where possible. (pkg/scheduler/framework/preemption)
  */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { numberAt, objectAt, stringAt } from '../../api/objects/read-path.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { PodDisruptionBudget } from '../../api/schemas/generated/types/api-policy-v1.ts';
 import { selects } from '../../apiserver/kinds/meta/selection.ts';
+import { compareRanks } from '../../controllers/replica-sets/rank-pods.ts';
 import { fitsOn } from '../choose-node.ts';
 import type { ClusterState } from '../cluster/cluster-state.ts';
 import type { PodFacts } from '../cluster/pod-facts.ts';
@@ -22,7 +23,7 @@ export interface VictimsOptions {
   /** The profile of the pod that needs room. */
   readonly profile: Profile;
   /** The disruption budgets in a namespace. */
-  readonly budgetsIn: (namespace: string) => readonly ApiObject[];
+  readonly budgetsIn: (namespace: string) => readonly ObjectLike<PodDisruptionBudget>[];
   /** When the pod started, in milliseconds since 1970. */
   readonly startedMilliseconds: (pod: PodFacts) => number;
 }
@@ -95,11 +96,11 @@ function beyondBudgets(pods: readonly PodFacts[], { budgetsIn }: VictimsOptions)
   return pods.filter(({ namespace, name, labels }) => {
     let isBeyond = false;
     for (const budget of budgetsIn(namespace)) {
-      const { selector } = (budget as unknown as PodDisruptionBudget).spec ?? {};
+      const { selector } = budget.spec ?? {};
       const isCovered = selector !== undefined && selects(selector, labels) === true;
       // If the pod is in `disruptedPods`, it was already evicted, and the budget has counted it.
-      if (!isCovered || Object.hasOwn(objectAt(budget, 'status', 'disruptedPods'), name)) continue;
-      const allowed = (left.get(budget) ?? numberAt(budget, 'status', 'disruptionsAllowed')) - 1;
+      if (!isCovered || Object.hasOwn(budget.status?.disruptedPods ?? {}, name)) continue;
+      const allowed = (left.get(budget) ?? budget.status?.disruptionsAllowed ?? 0) - 1;
       left.set(budget, allowed);
       isBeyond ||= allowed < 0;
     }
@@ -126,11 +127,6 @@ function rankOf(
   ];
 }
 
-function compareRanks(a: readonly number[], b: readonly number[]): number {
-  const index = a.findIndex((value, i) => value !== b[i]);
-  return index < 0 ? 0 : (a[index] as number) - (b[index] as number);
-}
-
-export function startOf(pod: ApiObject | null): number {
-  return pod === null ? 0 : Date.parse(stringAt(pod, 'status', 'startTime')) || 0;
+export function startOf(pod: ObjectLike<Pod> | null): number {
+  return pod === null ? 0 : Date.parse(pod.status?.startTime ?? '') || 0;
 }

@@ -4,8 +4,8 @@
  */
 
 import { type Clock, timeOf } from '../../../base/clock.ts';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { isSet, stringAt } from '../../api/objects/read-path.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import type { Lister } from '../../client/machinery/object-index.ts';
 import { conditionPatch } from '../../client/machinery/patch-condition.ts';
@@ -26,7 +26,7 @@ export interface PreemptionOptions {
   readonly state: ClusterState;
   readonly profile: Profile;
   readonly nominations: Nominations;
-  readonly pods: Lister;
+  readonly pods: Lister<Pod>;
   readonly budgets: Lister;
 }
 
@@ -40,7 +40,7 @@ export interface Preemption {
 const nothing = async (): Promise<void> => {};
 
 export function preempt(
-  pod: ApiObject,
+  pod: ObjectLike<Pod>,
   facts: PodFacts,
   choice: Choice & { readonly kind: 'none' },
   options: PreemptionOptions,
@@ -76,7 +76,7 @@ export function preempt(
 }
 
 async function removeVictims(
-  pod: ApiObject,
+  pod: ObjectLike<Pod>,
   { nodeName, pods }: Victims,
   displaced: readonly PodFacts[],
   { client, tell, clock, pods: lister }: PreemptionOptions,
@@ -91,13 +91,13 @@ async function removeVictims(
     const object = lister.get(namespace, name);
     if (object !== null) await nominate(object, null);
   }
-  const scheduler = stringAt(pod, 'spec', 'schedulerName');
+  const scheduler = pod.spec?.schedulerName ?? '';
   const message = `${scheduler}: preempting to accommodate a higher priority pod`;
   const condition = { type: 'DisruptionTarget', status: 'True', reason: 'PreemptionByScheduler', message };
   await Promise.all(
     pods.map(async ({ namespace, name, uid }) => {
       const victim = lister.get(namespace, name);
-      if (victim === null || victim.metadata.uid !== uid || isSet(victim.metadata, 'deletionTimestamp'))
+      if (victim === null || victim.metadata.uid !== uid || victim.metadata.deletionTimestamp !== undefined)
         return;
       await perform(client, conditionPatch(victim, condition, timeOf(clock.wallNow())));
       await perform(client, removalOf(resources.pods, victim));

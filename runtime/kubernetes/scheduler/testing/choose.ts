@@ -2,6 +2,7 @@
 
 import type { ProfileSettings } from '../../../config/scheduler-schema.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { Service } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { type Lister, objectIndex } from '../../client/machinery/object-index.ts';
 import { namespaceOf } from '../../controllers/testing/open-cluster.ts';
 import { chooseNode } from '../choose-node.ts';
@@ -42,7 +43,7 @@ export function choose(added: ApiObject, cluster: Cluster, random = 0): string {
   namespaceIndex.put(namespaceOf('d'));
   namespaceIndex.put({ ...namespaceOf('e'), metadata: { name: 'e', labels: { team: 'e' } } });
   const state = clusterState({
-    services: serviceIndex.lister,
+    services: serviceIndex.lister as Lister<Service>,
     namespaces: namespaceIndex.lister,
     claims: storedOf('PersistentVolumeClaim'),
     volumes: storedOf('PersistentVolume'),

@@ -7,9 +7,9 @@ import { askAgent } from '../../../../../runtime/admin/client.ts';
 import { stateOf } from '../../../../../runtime/components/volumes/disks/plan-entry.ts';
 import { storedIdOf } from '../../../../../runtime/components/volumes/disks/stored-volumes.ts';
 import type { ApiObject } from '../../../../../runtime/kubernetes/api/objects/object-bytes.ts';
+import { annotationOf } from '../../../../../runtime/kubernetes/api/objects/object-state.ts';
 import { listAt } from '../../../../../runtime/kubernetes/api/objects/read-path.ts';
 import {
-  annotationOf,
   dataAnnotation,
   nodeOfVolume,
 } from '../../../../../runtime/kubernetes/controllers/volumes/local-state.ts';

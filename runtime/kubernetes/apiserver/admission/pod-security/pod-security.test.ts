@@ -9,7 +9,7 @@ import { podOf } from './templates.ts';
 const latest = Number.POSITIVE_INFINITY;
 const prefix = 'pod-security.kubernetes.io/';
 
-const said = (level: Level, spec: object, version = latest, annotations: object = {}): string => {
+const said = (level: Level, spec: object, version = latest, annotations = {}): string => {
   const containers = [{ name: 'c', image: 'i' }];
   const pod = podOf({
     kind: 'Pod',

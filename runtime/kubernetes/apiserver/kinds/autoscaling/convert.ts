@@ -119,7 +119,7 @@ function withAnnotations(
 ): ObjectMetadata {
   const { annotations: before, ...others } = metadata;
   const own = Object.values(annotations);
-  const kept = Object.entries(objectAt(before)).filter(([name]) => !own.includes(name));
+  const kept = Object.entries(before ?? {}).filter(([name]) => !own.includes(name));
   const all = { ...Object.fromEntries(kept), ...carried };
   return Object.keys(all).length === 0 ? others : { ...others, annotations: all };
 }

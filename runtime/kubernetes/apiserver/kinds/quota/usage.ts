@@ -132,7 +132,11 @@ function resourceOf(name: string): GroupResource | null {
 }
 
 /** Whether a quota counts an object. A quota with scopes counts only pods or volume claims. */
-export function countsFor({ spec }: ResourceQuota, of: GroupResource, object: ApiObject): boolean {
+export function countsFor(
+  { spec }: Pick<ResourceQuota, 'spec'>,
+  of: GroupResource,
+  object: ApiObject,
+): boolean {
   const scopes: readonly ScopedResourceSelectorRequirement[] = [
     ...(spec?.scopes ?? []).map((scopeName) => ({ scopeName, operator: 'Exists' })),
     ...(spec?.scopeSelector?.matchExpressions ?? []),
