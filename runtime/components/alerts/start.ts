@@ -4,12 +4,12 @@ import { randomUUID } from '../../base/host/random.ts';
 import { headed, problemOf } from '../../base/problems/problem.ts';
 import { listedProblems } from '../../base/problems/sentences.ts';
 import { within } from '../../base/within.ts';
-import { fleetSiteOf } from '../../config/addons/fleet.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import { jsonAnswer } from '../../kubernetes/apiserver/http/plain-answers.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { perform } from '../../kubernetes/client/writes.ts';
 import type { ComponentContext, NodeServices, RunningComponent, Server } from '../component.ts';
+import { fleetSiteOf } from '../fleet/declaration.ts';
 import { readStatuses } from '../problems/read-statuses.ts';
 import { componentClient } from '../runner/rights.ts';
 import { type Alert, alertOf } from './alert.ts';
@@ -37,6 +37,7 @@ export async function start(context: ComponentContext): Promise<RunningComponent
   const { config, clock, credentials } = context;
   const client = clientOf(context.server);
   const record = new LocalRecord(context, client);
+  context.configChanges.listen(() => void record.readSecrets(), context.signal);
   await record.readSecrets();
   const settings = () => addonSettings(config(), 'alerts');
   const receivers = () => findReceivers(settings(), record.secrets);
@@ -70,7 +71,6 @@ export async function start(context: ComponentContext): Promise<RunningComponent
     },
     details: () => (leading?.aborted === false ? [`${context.nodeName()} sends the alerts`] : []),
     pages: { alerts: async () => jsonAnswer(200, await status()) },
-    onConfig: () => void record.readSecrets(),
     problems: () => [
       ...listedProblems('AddonMisconfigured', 'Addon alerts', receivers().faults),
       ...Object.entries(notifier.failing()).map(([kind, text]) => undelivered(kind, text)),

@@ -3,8 +3,7 @@
  */
 import { readTextIfPresent } from '../../base/files/durable.ts';
 import { problemIf, thisNode } from '../../base/problems/problem.ts';
-import { isFirstFailure, repeat } from '../../base/repeat.ts';
-import { portNumberOf } from '../../config/addons/needs.ts';
+import { repeat } from '../../base/repeat.ts';
 import type { LiveConfig } from '../../config/live-config.ts';
 import {
   firewallFiles,
@@ -12,6 +11,7 @@ import {
   saveNeeds,
 } from '../../machine/install/firewall/firewall-files.ts';
 import type { AddonRights, ComponentContext, RunningComponent } from '../component.ts';
+import { portNumberOf } from '../declaration.ts';
 import { addonPorts, isAddonEnabled } from '../needs.ts';
 
 /** It sends no requests to the API. */
@@ -35,8 +35,8 @@ export async function start({
     if (hasContainers && podRange === null) return;
     if (saveNeeds({ tcpPorts: portsOf(config()), hasContainers, podRange })) requestFirewallUpdate();
   };
-  const failure = { log, message: 'the needs for the firewall cannot be saved', isUrgent: isFirstFailure };
-  void repeat({ clock, signal, everyMilliseconds, failure }, update);
+  const failure = 'the needs for the firewall cannot be saved';
+  void repeat({ clock, log, signal, everyMilliseconds, failure }, update);
   return {
     problems: () => {
       const reason = readTextIfPresent(firewallFiles.failure);
