@@ -6,16 +6,14 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { canonicalName } from '../../../runtime/components/images/store/record.ts';
 import { wantedBy, wantingLists } from '../../../runtime/components/images/system/wanted-images.ts';
-import { listAt } from '../../../runtime/kubernetes/api/objects/read-path.ts';
 import { earlierImagesOf, readRootImages } from '../../../runtime/kubernetes/node/engine/root-images.ts';
 import { imagesDirectory } from '../../builder/containers/make-images.ts';
+import { listAll } from './cluster-api.ts';
 
 /** @param read gets a path of the API */
 export async function readWantedImages(read: (path: string) => Promise<unknown>): Promise<readonly string[]> {
-  const lists = wantingLists.map(({ group, version, resource, labelSelector = '' }) =>
-    read(`${group === '' ? '/api' : `/apis/${group}`}/${version}/${resource}?labelSelector=${labelSelector}`),
-  );
-  return wantedBy((await Promise.all(lists)).flatMap((list) => listAt(list, 'items')));
+  const lists = await Promise.all(wantingLists.map((list) => listAll(read, list)));
+  return wantedBy(lists.flat());
 }
 
 /**

@@ -76,13 +76,13 @@ t.test('exchangeFiles keeps the images of the last version, and older ones that 
 
 t.test('stalePodsIn finds the unfinished pods of an image, and whether they would return', async (t) => {
   const pod = (tag: number, kind: string, phase = 'Running') => ({
-    metadata: { ownerReferences: [{ kind }] },
-    spec: { nodeName: 'node-1', initContainers: [{ image: named(tag) }] },
+    metadata: { ownerReferences: [{ apiVersion: 'v1', kind, name: 'a', uid: 'a' }] },
+    spec: { nodeName: 'node-1', containers: [], initContainers: [{ name: 'a', image: named(tag) }] },
     status: { phase },
   });
   const items = [pod(1, 'ReplicaSet'), pod(2, 'ReplicaSet'), pod(1, 'Job'), pod(1, 'Job', 'Succeeded')];
   t.strictSame(
-    stalePodsIn({ items }, [named(1)]).map((one) => one.isReplaceable),
+    stalePodsIn(items, [named(1)]).map((one) => one.isReplaceable),
     [true, false],
   );
 });

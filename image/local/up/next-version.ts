@@ -23,11 +23,12 @@ import {
 import { describeVerdict } from '../../../runtime/components/manifests/trial/describe-verdict.ts';
 import { trialStateIn } from '../../../runtime/components/manifests/trial/stored-trial.ts';
 import { trialRef, verdictsIn } from '../../../runtime/components/manifests/trial/verdicts.ts';
-import type { ApiObject } from '../../../runtime/kubernetes/api/objects/object-bytes.ts';
-import { stringAt } from '../../../runtime/kubernetes/api/objects/read-path.ts';
+import type { Typed } from '../../../runtime/kubernetes/api/objects/object-bytes.ts';
+import type { ConfigMap } from '../../../runtime/kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import { resources } from '../../../runtime/kubernetes/client/object-ref.ts';
 import { prepareAddonTrial } from './addon-trial.ts';
 import { carryImages, readWantedImages } from './carry-images.ts';
-import { type ClusterApi, openClusterApi } from './cluster-api.ts';
+import { type ClusterApi, listAll, openClusterApi } from './cluster-api.ts';
 import { type ClusterPlan, pathsOf } from './cluster-plan.ts';
 import { exchangeFiles, planLiveChange } from './live-change.ts';
 import type { ControlledCluster } from './local-cluster.ts';
@@ -56,7 +57,9 @@ export async function applyLive(
   const names = change.changedNames;
   const off = cluster.endpoints.map(({ name }) => name).filter((name) => !cluster.isOn(name));
   const findStale = async () =>
-    stalePodsIn(await read('/api/v1/pods'), names).filter(({ node }) => !off.includes(node));
+    stalePodsIn(await listAll(read, { ...resources.pods, namespace: '' }), names).filter(
+      ({ node }) => !off.includes(node),
+    );
   if ((await findStale()).some(({ isReplaceable }) => !isReplaceable)) return null;
   const wanted = change.earlier.length > 0 ? await readWantedImages(read) : [];
   const retired = exchangeFiles({ system, next: next.system }, change, wanted);
@@ -133,7 +136,7 @@ async function requireManifests(
 ): Promise<readonly string[]> {
   if (objectsIn(readListText(file)).length === 0) return [];
   const readMap = (name: string) =>
-    read(`/api/v1/namespaces/${namespace}/configmaps/${name}`) as Promise<ApiObject>;
+    read(`/api/v1/namespaces/${namespace}/configmaps/${name}`) as Promise<Typed<ConfigMap>>;
   const origin = recipeOrigin(file);
   const trial = await readMap(trialRef(imageInventory).name);
   const verdict = verdictsIn(trial).find((one) => one.origin === origin);
@@ -144,7 +147,7 @@ async function requireManifests(
     return [describeVerdict(verdict)];
   const inventory = await readMap(imageInventory);
   const problems = problemsIn(inventory);
-  const isNew = stringAt(inventory, 'data', 'origin') === origin;
+  const isNew = (inventory.data?.origin ?? '') === origin;
   if (!isNew || !(isAllApplied(inventory) || problems.length > 0))
     throw new Error('the new manifests are not applied yet');
   return [

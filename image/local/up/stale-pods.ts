@@ -1,6 +1,7 @@
 /** Finds the pods whose images have changed under the same name, so that Kubernetes leaves them running. */
 import { canonicalName } from '../../../runtime/components/images/store/record.ts';
-import { listAt, stringAt } from '../../../runtime/kubernetes/api/objects/read-path.ts';
+import { imagesOfPod } from '../../../runtime/components/images/system/wanted-images.ts';
+import type { Pod } from '../../../runtime/kubernetes/api/schemas/generated/types/api-core-v1.ts';
 
 export interface StalePod {
   /** The pod's path in the API. */
@@ -14,22 +15,17 @@ export interface StalePod {
 const replacingKinds = ['ReplicaSet', 'StatefulSet', 'DaemonSet', 'ReplicationController'];
 
 /** @param images results of `canonicalName` */
-export function stalePodsIn(list: unknown, images: readonly string[]): readonly StalePod[] {
-  return listAt(list, 'items').flatMap((pod) => {
-    const at = (...names: string[]): string => stringAt(pod, ...names);
-    const isStale = ['containers', 'initContainers', 'ephemeralContainers', 'volumes']
-      .flatMap((field) => listAt(pod, 'spec', field))
-      .flatMap((one) => stringAt(one, 'image', 'reference') || stringAt(one, 'image') || [])
-      .some((name) => images.includes(canonicalName(name)));
-    const node = at('spec', 'nodeName');
-    if (!isStale || node === '' || ['Succeeded', 'Failed'].includes(at('status', 'phase'))) return [];
-    return {
-      path: `/api/v1/namespaces/${at('metadata', 'namespace')}/pods/${at('metadata', 'name')}`,
-      uid: at('metadata', 'uid'),
-      node,
-      isReplaceable: listAt(pod, 'metadata', 'ownerReferences').some((owner) =>
-        replacingKinds.includes(stringAt(owner, 'kind')),
-      ),
-    };
-  });
+export function stalePodsIn(pods: readonly Pod[], images: readonly string[]): readonly StalePod[] {
+  return pods.flatMap(
+    ({ metadata: { namespace, name, uid = '', ownerReferences = [] } = {}, spec, status }) => {
+      const isStale = imagesOfPod(spec).some((image) => images.includes(canonicalName(image)));
+      if (!isStale || !spec?.nodeName || ['Succeeded', 'Failed'].includes(status?.phase ?? '')) return [];
+      return {
+        path: `/api/v1/namespaces/${namespace}/pods/${name}`,
+        uid,
+        node: spec.nodeName,
+        isReplaceable: ownerReferences.some(({ kind }) => replacingKinds.includes(kind)),
+      };
+    },
+  );
 }

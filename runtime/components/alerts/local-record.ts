@@ -3,7 +3,6 @@
 import path from 'node:path';
 import { within } from '../../base/within.ts';
 import { addonSettings } from '../../config/addons/list.ts';
-import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import { CopyFiles } from '../../kubernetes/node/local-copy/copy-files.ts';
@@ -59,7 +58,7 @@ export class LocalRecord {
       const name = secretNameIn(settings[kind]);
       if (name === null) return void this.#values.delete(kind);
       const secret = await this.#client.find(refIn(resources.secrets, { namespace: 'kube-system', name }));
-      this.#values.set(kind, Buffer.from(stringAt(secret, 'data', kind), 'base64').toString());
+      this.#values.set(kind, Buffer.from(secret?.data?.[kind] ?? '', 'base64').toString());
     });
     await within(limitMilliseconds, Promise.allSettled(reads));
     await this.#save();

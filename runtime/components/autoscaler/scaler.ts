@@ -1,7 +1,7 @@
 /** Carries out the rounds of one autoscaler, and keeps its history in memory. */
 import { type Clock, timeOf } from '../../base/clock.ts';
-import type { ApiObject, Typed } from '../../kubernetes/api/objects/object-bytes.ts';
-import { numberAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { Typed } from '../../kubernetes/api/objects/object-bytes.ts';
+import type { Scale } from '../../kubernetes/api/schemas/generated/types/api-autoscaling-v1.ts';
 import type {
   HorizontalPodAutoscaler,
   HorizontalPodAutoscalerSpec as Spec,
@@ -37,8 +37,8 @@ export interface ScalerOptions {
 }
 
 interface Target {
-  readonly ref: ObjectRef;
-  readonly scale: ApiObject;
+  readonly ref: ObjectRef<Scale>;
+  readonly scale: Typed<Scale>;
 }
 
 interface Outcome {
@@ -84,7 +84,7 @@ export class Scaler {
     const { client, findResource } = this.#options;
     const of = await findResource(scaleTargetRef);
     if (!of.namespaced) throw new ApiError('BadRequest', `a ${of.kind} is not in the autoscaler's namespace`);
-    const ref = { ...of, namespace, name: scaleTargetRef.name, subresource: 'scale' };
+    const ref: ObjectRef<Scale> = { ...of, namespace, name: scaleTargetRef.name, subresource: 'scale' };
     return { ref, scale: await client.get(ref) };
   }
 
@@ -118,9 +118,9 @@ export class Scaler {
     { ref: { namespace }, scale }: Target,
   ): Promise<ObservedScale> {
     const { client, findResource, rivalsOf, clock } = this.#options;
-    const selector = stringAt(scale, 'status', 'selector');
+    const selector = scale.status?.selector ?? '';
     this.#selector = parseSelector(selector);
-    const replicas = numberAt(scale, 'spec', 'replicas');
+    const replicas = scale.spec?.replicas ?? 0;
     const isActive = this.#selector !== null && replicas > 0;
     const scope = { client, findResource, namespace, selector };
     const metrics = isActive ? (spec.metrics ?? []) : [];
@@ -133,7 +133,7 @@ export class Scaler {
     return {
       spec,
       replicas,
-      existing: numberAt(scale, 'status', 'replicas'),
+      existing: scale.status?.replicas ?? 0,
       hasSelector: this.#selector !== null,
       pods,
       rivals: rivalsOf(autoscaler, pods),
@@ -148,8 +148,7 @@ export class Scaler {
   async #setReplicas({ ref }: Target, before: number, replicas: number): Promise<void> {
     const { client } = this.#options;
     const scale = await client.get(ref);
-    if (numberAt(scale, 'spec', 'replicas') !== before)
-      throw new ApiError('Conflict', 'the target was scaled');
+    if ((scale.spec?.replicas ?? 0) !== before) throw new ApiError('Conflict', 'the target was scaled');
     await client.update(ref, { ...scale, spec: { replicas } }, 'scale');
   }
 

@@ -3,8 +3,8 @@
 import { AdminRefusal } from '../../admin/server.ts';
 import type { Clock } from '../../base/clock.ts';
 import { pause } from '../../base/clock.ts';
-import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { isSet, stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { ApiObject, ClaimObject, PodObject, Typed } from '../../kubernetes/api/objects/object-bytes.ts';
+import type { Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import type { ObjectRef } from '../../kubernetes/client/object-ref.ts';
 import { keyOf, refIn, resources } from '../../kubernetes/client/object-ref.ts';
@@ -31,17 +31,15 @@ export function claimRefOf({
   return refIn(resources.persistentVolumeClaims, { namespace, name });
 }
 
-export function volumeRefOf(claim: ApiObject) {
-  return refIn(resources.persistentVolumes, { name: stringAt(claim, 'spec', 'volumeName') });
+export function volumeRefOf(claim: ClaimObject) {
+  return refIn(resources.persistentVolumes, { name: claim.spec?.volumeName ?? '' });
 }
 
 /** Returns null unless the claim is bound to the volume that it names. */
-export async function findVolumeOf(client: ApiClient, claim: ApiObject): Promise<ApiObject | null> {
-  const volume = stringAt(claim, 'spec', 'volumeName') ? await client.find(volumeRefOf(claim)) : null;
+export async function findVolumeOf(client: ApiClient, claim: ClaimObject): Promise<ApiObject | null> {
+  const volume = claim.spec?.volumeName ? await client.find(volumeRefOf(claim)) : null;
   return volume !== null && isVolumeOf(claim, volume) ? volume : null;
 }
-
-export const selectedNodeAnnotation = 'volume.kubernetes.io/selected-node';
 
 /** Null removes an annotation. With `seen`, it fails if the object has changed since. */
 export async function annotate(
@@ -62,19 +60,19 @@ export async function setPolicy(
   await client.patch(volume, { kind: 'merge', body: { spec: { persistentVolumeReclaimPolicy: policy } } });
 }
 
-export async function usersOf({ client }: ClaimContext, claim: ApiObject): Promise<readonly ApiObject[]> {
+export async function usersOf({ client }: ClaimContext, claim: ClaimObject): Promise<readonly Typed<Pod>[]> {
   const { items } = await client.list({ ...resources.pods, namespace: claim.metadata.namespace ?? '' });
   return items.filter((pod) => uses(pod, claim));
 }
 
-export async function placedUsersOf(site: ClaimContext, claim: ApiObject): Promise<readonly ApiObject[]> {
-  return (await usersOf(site, claim)).filter((pod) => stringAt(pod, 'spec', 'nodeName') !== '');
+export async function placedUsersOf(site: ClaimContext, claim: ClaimObject): Promise<readonly Typed<Pod>[]> {
+  return (await usersOf(site, claim)).filter((pod) => pod.spec?.nodeName);
 }
 
 /** Resolves when the pods are gone. Mark their claim first, so that their replacements wait. */
 export async function stopPods(
   { client, clock }: ClaimContext,
-  pods: readonly ApiObject[],
+  pods: readonly PodObject[],
   signal: AbortSignal,
 ): Promise<void> {
   for (const pod of pods) await perform(client, removalOf(resources.pods, pod));
@@ -91,9 +89,9 @@ export function refusal(text: string): AdminRefusal {
 }
 
 /** Rejects if the claim's pods cannot be restarted now. */
-export async function requireRestartable(site: ClaimContext, claim: ApiObject): Promise<void> {
+export async function requireRestartable(site: ClaimContext, claim: ClaimObject): Promise<void> {
   const key = keyOf(claim);
-  if (isSet(claim.metadata, 'deletionTimestamp'))
+  if (claim.metadata.deletionTimestamp !== undefined)
     throw refusal(`${key} is being deleted: try again afterwards.`);
   if (replacementIdOf(claim) !== '')
     throw refusal(
@@ -109,3 +107,5 @@ export async function requireRestartable(site: ClaimContext, claim: ApiObject): 
 export function cancelCommand({ namespace, name }: Parameters<typeof claimRefOf>[0]): string {
   return `kubectl -n ${namespace} annotate pvc ${name} ${replacementAnnotation}-`;
 }
+
+export { selectedNodeAnnotation } from '../../kubernetes/controllers/volumes/external-volumes.ts';

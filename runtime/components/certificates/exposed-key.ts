@@ -1,7 +1,6 @@
 /** Reports Secrets whose chain has held the key of a user's intermediate CA. Pure. */
 import { hash, X509Certificate } from 'node:crypto';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import { keyOf } from '../../kubernetes/client/object-ref.ts';
 import { pairIn, readSecret } from './tls-secret.ts';
 
@@ -16,9 +15,7 @@ export function hasKeyInChain(secret: ApiObject): boolean {
 /** Returns a sentence if one of the Secrets has held the key that the CA still uses. */
 export function describeExposure(authority: ApiObject, secrets: readonly ApiObject[]): string | null {
   const id = keyIdOf(pairIn(authority).chain);
-  const found = secrets.find(
-    (secret) => stringAt(secret, 'metadata', 'annotations', exposedAnnotation) === id,
-  );
+  const found = secrets.find((secret) => (secret.metadata.annotations?.[exposedAnnotation] ?? '') === id);
   return found
     ? `Its private key was readable in the Secret ${keyOf(found)}, so it may be known to others.`
     : null;

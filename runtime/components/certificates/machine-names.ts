@@ -4,7 +4,7 @@ import { X509Certificate } from 'node:crypto';
 import { isIP, isIPv4 } from 'node:net';
 import { oncePerObject } from '../../base/once-per-object.ts';
 import type { Config } from '../../config/schema.ts';
-import { listAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { NodeObject } from '../../kubernetes/api/objects/object-bytes.ts';
 
 export function machineNamesOf({ api, cluster }: Config, nodes: readonly string[]): readonly string[] {
   const floating = cluster.address === undefined ? [] : [`${cluster.name}.local`];
@@ -14,11 +14,9 @@ export function machineNamesOf({ api, cluster }: Config, nodes: readonly string[
 /** Returns the cluster's name in `.local`, and the IPv4 addresses at which its machines answer. */
 export function ownHostsOf(
   { cluster }: Pick<Config, 'cluster'>,
-  nodes: readonly unknown[],
+  nodes: readonly NodeObject[],
 ): readonly string[] {
-  const ofNodes = nodes
-    .flatMap((node) => listAt(node, 'status', 'addresses'))
-    .map((one) => stringAt(one, 'address'));
+  const ofNodes = nodes.flatMap((node) => node.status?.addresses ?? []).map((one) => one.address);
   return [
     `${cluster.name}.local`.toLowerCase(),
     ...[cluster.address ?? '', ...ofNodes.sort()].filter((one) => isIPv4(one)),

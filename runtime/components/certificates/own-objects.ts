@@ -4,7 +4,6 @@
 
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { generateKeyPairSync } from '../../base/host/random.ts';
-import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { applyConfigMap } from '../../kubernetes/client/object-records.ts';
 import { type ObjectRef, refIn, resources } from '../../kubernetes/client/object-ref.ts';
@@ -32,9 +31,7 @@ export async function writeData(
 }
 
 export async function readProblems(client: ApiClient): Promise<readonly string[]> {
-  return stringAt(await client.find(problemsRef), 'data', 'problems')
-    .split('\n')
-    .filter((line) => line !== '');
+  return ((await client.find(problemsRef))?.data?.problems ?? '').split('\n').filter((line) => line !== '');
 }
 
 /** Makes the key at the first call. */
@@ -47,7 +44,7 @@ export async function accountKey(client: ApiClient): Promise<KeyObject> {
     (await client.find(accountRef)) ??
     (await client.create(accountRef, { apiVersion: 'v1', kind: 'Secret', metadata, data: { key: make() } }));
   try {
-    return createPrivateKey({ ...encoding, key: Buffer.from(stringAt(secret, 'data', 'key'), 'base64') });
+    return createPrivateKey({ ...encoding, key: Buffer.from(secret.data?.key ?? '', 'base64') });
   } catch {
     throw new Error(
       `The Secret ${namespace}/${accountRef.name} is damaged: delete it to get a new ACME account.`,

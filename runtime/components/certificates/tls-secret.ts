@@ -2,8 +2,8 @@
 
 import { createPrivateKey, hash, X509Certificate } from 'node:crypto';
 import { oncePerObject } from '../../base/once-per-object.ts';
-import type { ApiObject, ObjectMetadata } from '../../kubernetes/api/objects/object-bytes.ts';
-import { objectAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { ApiObject, ObjectLike, ObjectMetadata } from '../../kubernetes/api/objects/object-bytes.ts';
+import type { Secret } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { splitBundle } from '../../peers/trust.ts';
 
 /** Both in PEM. */
@@ -36,26 +36,25 @@ const digestAnnotation = 'trivet/certificate-digest';
 /** A user sets it to any value. The next write removes it. */
 const renewAnnotation = 'trivet/renew';
 
-export function readSecret(secret: ApiObject | null): SecretFacts {
+export function readSecret(secret: ObjectLike<Secret> | null): SecretFacts {
   return secret === null ? parseSecret(null) : parseOnce(secret);
 }
 
 /** Parsing a key takes milliseconds. */
 const parseOnce = oncePerObject<ApiObject, SecretFacts>(parseSecret);
 
-function parseSecret(secret: ApiObject | null): SecretFacts {
+function parseSecret(secret: ObjectLike<Secret> | null): SecretFacts {
   const pair = pairIn(secret);
   const certificate = readPair(pair);
-  const issuer = stringAt(secret, 'metadata', 'annotations', issuerAnnotation);
-  const isUnchanged =
-    stringAt(secret, 'metadata', 'annotations', digestAnnotation) === hash('sha256', pair.chain);
-  const isRenewalAsked = renewAnnotation in objectAt(secret, 'metadata', 'annotations');
+  const issuer = secret?.metadata.annotations?.[issuerAnnotation] ?? '';
+  const isUnchanged = (secret?.metadata.annotations?.[digestAnnotation] ?? '') === hash('sha256', pair.chain);
+  const isRenewalAsked = renewAnnotation in (secret?.metadata.annotations ?? {});
   if (issuer !== '' && isUnchanged) return { owner: 'addon', issuer, certificate, isRenewalAsked };
   return { owner: pair.chain + pair.key === '' ? 'nobody' : 'user', issuer: '', certificate };
 }
 
-export function pairIn(secret: ApiObject | null): KeyPair {
-  const read = (name: string): string => Buffer.from(stringAt(secret, 'data', name), 'base64').toString();
+export function pairIn(secret: ObjectLike<Secret> | null): KeyPair {
+  const read = (name: string): string => Buffer.from(secret?.data?.[name] ?? '', 'base64').toString();
   return { chain: read('tls.crt'), key: read('tls.key') };
 }
 
@@ -93,12 +92,12 @@ export function siteIssuer(authority: KeyPair): string {
 
 /** Keeps the other fields of `before`. Its resource version makes the write fail if it is outdated. */
 export function filledSecret(
-  before: { readonly metadata: ObjectMetadata },
+  before: { readonly metadata: ObjectMetadata } & Pick<Secret, 'data'>,
   pair: KeyPair,
   issuer: string,
 ): ApiObject {
   const { metadata } = before;
-  const { [renewAnnotation]: _, ...annotations } = objectAt(metadata, 'annotations');
+  const { [renewAnnotation]: _, ...annotations } = metadata.annotations ?? {};
   const encode = (text: string): string => Buffer.from(text).toString('base64');
   return {
     apiVersion: 'v1',
@@ -113,6 +112,6 @@ export function filledSecret(
         [digestAnnotation]: hash('sha256', pair.chain),
       },
     },
-    data: { ...objectAt(before, 'data'), 'tls.crt': encode(pair.chain), 'tls.key': encode(pair.key) },
-  } as ApiObject;
+    data: { ...before.data, 'tls.crt': encode(pair.chain), 'tls.key': encode(pair.key) },
+  };
 }

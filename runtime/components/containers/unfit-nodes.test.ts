@@ -15,7 +15,7 @@ const warningsFor = (...messages: readonly string[]) =>
   unfitWarnings(
     messages.map((message, i) => ({
       metadata: { name: `n${i + 1}` },
-      status: { conditions: [{ type: 'Ready', message }] },
+      status: { conditions: [{ type: 'Ready', status: 'False', message }] },
     })),
   );
 

@@ -52,7 +52,7 @@ t.test('deviceProblems reports a missing device, an invalid one, and a pod that 
   t.same(codes([stick], moved, findStranded([pod('DaemonSet')], moved)), []);
   const waiting = (message: string) => ({
     ...pod('ReplicaSet', { nodeName: '' }),
-    status: { conditions: [{ reason: 'Unschedulable', message }] },
+    status: { conditions: [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message }] },
   });
   const ofVolume = waiting("2 node(s) didn't match PersistentVolume's node affinity");
   t.same(codes([stick], moved, findUnplaced([ofVolume], moved)), ['DeviceElsewhere']);

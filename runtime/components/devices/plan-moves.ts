@@ -2,33 +2,33 @@
 import { type Problem, problemOf } from '../../base/problems/problem.ts';
 import type { ReadDevice } from '../../config/devices-schema.ts';
 import { devicesOfNode, devicesOfPod } from '../../kubernetes/api/named-devices.ts';
-import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { isSet, listAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { NodeObject, PodObject } from '../../kubernetes/api/objects/object-bytes.ts';
+import { hasCondition } from '../../kubernetes/api/objects/object-state.ts';
 import { controllerOf } from '../../kubernetes/client/machinery/ownership.ts';
 import { isActive } from '../../kubernetes/client/machinery/pod-state.ts';
 import { canMove, type ObservedPlacement } from '../../kubernetes/controllers/taints/can-move.ts';
 
 export interface StrandedPod {
-  readonly pod: ApiObject;
+  readonly pod: PodObject;
   readonly device: string;
   /** A node that has the device now. */
   readonly holder: string;
 }
 
 /** Returns whether some node lacks a device that another one has. Otherwise no pod needs to be read. */
-export function hasUnevenDevices(nodes: readonly ApiObject[]): boolean {
+export function hasUnevenDevices(nodes: readonly NodeObject[]): boolean {
   return nodes.some((node) =>
     [...devicesOfNode(node)].some(([name, count]) => count === 0 && holderOf(name, nodes)),
   );
 }
 
 export function findStranded(
-  pods: readonly ApiObject[],
-  nodes: readonly ApiObject[],
+  pods: readonly PodObject[],
+  nodes: readonly NodeObject[],
 ): readonly StrandedPod[] {
   const byNode = new Map(nodes.map((node) => [node.metadata.name, devicesOfNode(node)]));
   return pods.filter(isActive).flatMap((pod) => {
-    const present = byNode.get(stringAt(pod, 'spec', 'nodeName'));
+    const present = byNode.get(pod.spec?.nodeName ?? '');
     const device = devicesOfPod(pod.spec).find((name) => present?.get(name) === 0 && holderOf(name, nodes));
     return device === undefined ? [] : { pod, device, holder: holderOf(device, nodes)! };
   });
@@ -37,20 +37,19 @@ export function findStranded(
 /** A DaemonSet has a pod on the other machine already, and nothing would replace a bare pod. */
 export function mayFollow({ pod }: StrandedPod, placement: ObservedPlacement): boolean {
   const nodes = placement.nodes.filter(
-    (node) => isReady(node) && !isSet(node.spec as object, 'unschedulable'),
+    (node: NodeObject) => hasCondition(node, 'Ready') && !node.spec?.unschedulable,
   );
   return isReplaced(pod) && canMove(pod, { ...placement, nodes });
 }
 
 /** Returns the new pods whose volumes keep them away from the machine with their device. */
 export function findUnplaced(
-  pods: readonly ApiObject[],
-  nodes: readonly ApiObject[],
+  pods: readonly PodObject[],
+  nodes: readonly NodeObject[],
 ): readonly StrandedPod[] {
   return pods.filter(isActive).flatMap((pod) => {
-    const isRefused = listAt(pod, 'status', 'conditions').some(
-      (one) =>
-        stringAt(one, 'reason') === 'Unschedulable' && /PersistentVolume/.test(stringAt(one, 'message')),
+    const isRefused = (pod.status?.conditions ?? []).some(
+      (one) => one.reason === 'Unschedulable' && /PersistentVolume/.test(one.message ?? ''),
     );
     const device = isRefused ? devicesOfPod(pod.spec).find((name) => holderOf(name, nodes)) : undefined;
     return device === undefined ? [] : { pod, device, holder: holderOf(device, nodes)! };
@@ -59,7 +58,7 @@ export function findUnplaced(
 
 export function deviceProblems(
   devices: readonly ReadDevice[],
-  nodes: readonly ApiObject[],
+  nodes: readonly NodeObject[],
   stranded: readonly StrandedPod[],
 ): readonly Problem[] {
   const ofDevices = devices.flatMap(({ name, definition, fault }) => {
@@ -77,7 +76,7 @@ export function deviceProblems(
   const ofPods = stranded
     .filter(({ pod }) => controllerOf(pod)?.kind !== 'DaemonSet')
     .map(({ pod, device, holder }) => {
-      const node = stringAt(pod, 'spec', 'nodeName') || 'the machine with its PVC';
+      const node = pod.spec?.nodeName || 'the machine with its PVC';
       const why = isReplaced(pod)
         ? 'A local PVC or its rules for nodes keep it there'
         : 'No workload would replace it';
@@ -89,16 +88,11 @@ export function deviceProblems(
   return [...new Map([...ofDevices, ...ofPods].map((one) => [one.key, one])).values()];
 }
 
-function isReplaced(pod: ApiObject): boolean {
+function isReplaced(pod: PodObject): boolean {
   return (controllerOf(pod)?.kind ?? 'DaemonSet') !== 'DaemonSet';
 }
 
-function holderOf(device: string, nodes: readonly ApiObject[]): string | undefined {
-  return nodes.find((node) => isReady(node) && (devicesOfNode(node).get(device) ?? 0) > 0)?.metadata.name;
-}
-
-function isReady(node: ApiObject): boolean {
-  return listAt(node, 'status', 'conditions').some(
-    (one) => stringAt(one, 'type') === 'Ready' && stringAt(one, 'status') === 'True',
-  );
+function holderOf(device: string, nodes: readonly NodeObject[]): string | undefined {
+  return nodes.find((node) => hasCondition(node, 'Ready') && (devicesOfNode(node).get(device) ?? 0) > 0)
+    ?.metadata.name;
 }

@@ -10,7 +10,6 @@ import { existsSync } from '../../base/host/files.ts';
 import { within } from '../../base/within.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import { siteKeyFile } from '../../config/member-file.ts';
-import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { CopyFiles } from '../../kubernetes/node/local-copy/copy-files.ts';
 import { Bucket } from '../bucket/bucket.ts';
@@ -151,7 +150,7 @@ export class SiteIdentity {
 
   async #read(): Promise<void> {
     const secret = await this.#client.find(keyRef);
-    const stored = Buffer.from(stringAt(secret, 'data', 'siteKey'), 'base64')
+    const stored = Buffer.from(secret?.data?.siteKey ?? '', 'base64')
       .toString()
       .trim();
     const [text, own] = [secret === null ? this.#ownKey() : stored, this.site?.key ?? null];

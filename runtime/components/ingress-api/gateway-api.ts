@@ -1,5 +1,6 @@
 /** The resources of Gateway API, with the fields that Trivet reads. Pure. */
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
+import type { Condition } from '../../kubernetes/api/schemas/generated/types/meta-v1.ts';
 import { defineResource } from '../../kubernetes/client/object-ref.ts';
 
 export const gatewayGroup = 'gateway.networking.k8s.io';
@@ -21,7 +22,12 @@ export interface Reference {
 
 export type GatewayClass = ApiObject & {
   readonly spec?: { readonly controllerName?: string; readonly parametersRef?: Reference };
+  readonly status?: Conditions;
 };
+
+export interface Conditions {
+  readonly conditions?: readonly Condition[];
+}
 
 export type Gateway = ApiObject & {
   readonly spec?: {
@@ -29,6 +35,10 @@ export type Gateway = ApiObject & {
     readonly listeners?: readonly Listener[];
     readonly infrastructure?: { readonly parametersRef?: Reference };
     readonly addresses?: readonly { readonly type?: string; readonly value?: string }[];
+  };
+  readonly status?: Conditions & {
+    readonly addresses?: readonly { readonly value: string }[];
+    readonly listeners?: readonly (Conditions & { readonly name: string })[];
   };
 };
 
@@ -50,7 +60,13 @@ export type HttpRoute = ApiObject & {
     readonly hostnames?: readonly string[];
     readonly rules?: readonly RouteRule[];
   };
+  readonly status?: { readonly parents?: readonly ParentStatus[] };
 };
+
+export interface ParentStatus extends Conditions {
+  readonly parentRef: ParentReference;
+  readonly controllerName: string;
+}
 
 export interface ParentReference extends Reference {
   readonly sectionName?: string;

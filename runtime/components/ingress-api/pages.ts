@@ -1,5 +1,5 @@
 /** Lists the pages that an Ingress offers, for links in the dashboard and in `trivet up`. Pure. */
-import { listAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { Service } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import type { Ingress } from '../../kubernetes/api/schemas/generated/types/api-networking-v1.ts';
 
 export interface Page {
@@ -28,6 +28,6 @@ export function pagesOf({ spec: { rules = [], tls = [], defaultBackend } = {} }:
 }
 
 /** Returns the addresses in the status of an Ingress or a Service. */
-export function balancedAddressesOf(object: object): readonly string[] {
-  return listAt(object, 'status', 'loadBalancer', 'ingress').flatMap((one) => stringAt(one, 'ip') || []);
+export function balancedAddressesOf(object: Ingress | Service): readonly string[] {
+  return (object.status?.loadBalancer?.ingress ?? []).flatMap((one) => one.ip || []);
 }

@@ -1,9 +1,9 @@
 /** The annotation of a Node whose volumes are moving to other machines, before it leaves. Pure. */
-import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { WithMetadata } from '../../kubernetes/api/objects/object-state.ts';
 
 /** `cordoned` if the evacuation has cordoned the Node, and `true` if somebody else had done that. */
 export const evacuationAnnotation = 'trivet/evacuating';
 
-export function isEvacuating(node: object | null): boolean {
-  return stringAt(node, 'metadata', 'annotations', evacuationAnnotation) !== '';
+export function isEvacuating(node: WithMetadata): boolean {
+  return Boolean(node?.metadata?.annotations?.[evacuationAnnotation]);
 }

@@ -1,5 +1,6 @@
 /** The annotations by which the rollout tells the addons of a node that it will restart. Pure. */
-import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { WithMetadata } from '../../kubernetes/api/objects/object-state.ts';
+import { annotationOf } from '../../kubernetes/api/objects/object-state.ts';
 
 /** The rollout has cordoned this node. The value is the version that the node installs or leaves. */
 export const cordonAnnotation = 'trivet/cordoned-for-update';
@@ -12,15 +13,11 @@ export const uncordoned = {
   spec: { unschedulable: null },
 };
 
-export function isDraining(node: object | null): boolean {
-  return markOf(node, cordonAnnotation) !== '';
+export function isDraining(node: WithMetadata): boolean {
+  return annotationOf(node, cordonAnnotation) !== '';
 }
 
 /** A Node can keep the second annotation from an earlier update, so it does not count alone. */
-export function isLeaving(node: object | null): boolean {
-  return isDraining(node) && markOf(node, leavingAnnotation) === markOf(node, cordonAnnotation);
-}
-
-function markOf(node: object | null, annotation: string): string {
-  return stringAt(node, 'metadata', 'annotations', annotation);
+export function isLeaving(node: WithMetadata): boolean {
+  return isDraining(node) && annotationOf(node, leavingAnnotation) === annotationOf(node, cordonAnnotation);
 }

@@ -2,7 +2,6 @@
 
 import type { ClusterStatus } from '../../admin/protocol.ts';
 import { within } from '../../base/within.ts';
-import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { NodeServices } from '../component.ts';
 import { componentClient } from '../runner/rights.ts';
 
@@ -30,10 +29,9 @@ export async function readStatuses<Status extends ClusterStatus>(
     .filter(({ id, online }) => online && id !== own.self.id)
     .map(async ({ id, name }) => {
       const path = `/api/v1/nodes/${encodeURIComponent(name)}/proxy/${page}`;
-      const answer = await within(limitMilliseconds, client.document(path, 'application/json')).catch(
-        () => null,
-      );
-      return stringAt(answer, 'self', 'id') === id ? [answer as Status] : [];
+      const asking = client.document(path, 'application/json') as Promise<Status>;
+      const answer = await within(limitMilliseconds, asking).catch(() => null);
+      return answer?.self?.id === id ? [answer] : [];
     });
   return { own, others: (await Promise.all(asked)).flat() };
 }

@@ -3,8 +3,7 @@
  * problems, so no trial or alert sees them. The rules are those of `controllers/taints/`. Pure.
  */
 import type { ClusterStatus } from '../../admin/protocol.ts';
-import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { listAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { ApiObject, PodObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { keyOf, resources } from '../../kubernetes/client/object-ref.ts';
 import { unreachableKey } from '../../kubernetes/controllers/nodes/plan-node-health.ts';
 import { canMove, type ObservedPlacement } from '../../kubernetes/controllers/taints/can-move.ts';
@@ -67,8 +66,8 @@ function placementOf(rights: Rights): ObservedPlacement {
 }
 
 /** Returns what keeps the pod from returning on another machine; null if nothing does. */
-function findObstacle(pod: ApiObject, placement: ObservedPlacement, cluster: Cluster): Cause | null {
-  const node = stringAt(pod, 'spec', 'nodeName');
+function findObstacle(pod: PodObject, placement: ObservedPlacement, cluster: Cluster): Cause | null {
+  const node = pod.spec?.nodeName ?? '';
   const volumes = volumesOf(pod, placement);
   const isReachedElsewhere = (volume: ApiObject): boolean =>
     placement.nodes.some(
@@ -85,7 +84,7 @@ function findObstacle(pod: ApiObject, placement: ObservedPlacement, cluster: Clu
   return isVoter && cluster.survives === 0 ? { cause: 'noQuorum' } : null;
 }
 
-function explainReturn(pods: readonly ApiObject[], placement: ObservedPlacement): Cause {
+function explainReturn(pods: readonly PodObject[], placement: ObservedPlacement): Cause {
   const [first = [], second] = pods.map((pod) => volumesOf(pod, placement));
   if (second === undefined) return { cause: 'onePod' };
   const shared = first.find(
@@ -94,9 +93,9 @@ function explainReturn(pods: readonly ApiObject[], placement: ObservedPlacement)
   return shared ? { cause: 'sharedClaim', claim: shared.claim } : { cause: 'together' };
 }
 
-function volumesOf(pod: ApiObject, { volumeOf }: ObservedPlacement) {
-  return listAt(pod, 'spec', 'volumes').flatMap((one) => {
-    const claim = stringAt(one, 'persistentVolumeClaim', 'claimName');
+function volumesOf(pod: PodObject, { volumeOf }: ObservedPlacement) {
+  return (pod.spec?.volumes ?? []).flatMap((one) => {
+    const claim = one.persistentVolumeClaim?.claimName ?? '';
     const volume = volumeOf(pod.metadata.namespace ?? '', claim);
     return volume === null ? [] : { claim, volume };
   });

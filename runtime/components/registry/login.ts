@@ -2,7 +2,6 @@
 import { hash, timingSafeEqual } from 'node:crypto';
 import { randomBytes } from '../../base/host/random.ts';
 import { sharedResults } from '../../base/shared-results.ts';
-import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
 
@@ -37,7 +36,7 @@ export class Login {
     return this.#share('', async () => {
       const secret = (await this.#client.find(loginRef)) ?? (await this.#create());
       const field = (key: string) =>
-        Buffer.from(stringAt(secret, 'data', key), 'base64')
+        Buffer.from(secret.data?.[key] ?? '', 'base64')
           .toString()
           .trim();
       const isUsable =

@@ -4,7 +4,6 @@
  */
 import path from 'node:path';
 import { randomBytes } from '../../base/host/random.ts';
-import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import { CopyFiles } from '../../kubernetes/node/local-copy/copy-files.ts';
@@ -35,7 +34,7 @@ export class SiteKey {
   async refresh(signal: AbortSignal): Promise<void> {
     const secret = (await this.#client.find(keyRef)) ?? (await this.#create());
     if (signal.aborted) return;
-    this.isDamaged = !this.#use(stringAt(secret, 'data', 'seed'));
+    this.isDamaged = !this.#use(secret.data?.seed ?? '');
     await this.#files.save(new Map([['seed', this.#seed]]), () => false);
   }
 

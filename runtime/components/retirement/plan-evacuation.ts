@@ -1,7 +1,7 @@
 /** Decides the next steps that take the data off a machine before it leaves. Pure. */
-import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { isSet, stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { ApiObject, ClaimObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { controllerOf } from '../../kubernetes/client/machinery/ownership.ts';
+import { nodeOf } from '../../kubernetes/client/machinery/pod-state.ts';
 import { keyOf } from '../../kubernetes/client/object-ref.ts';
 import { canMove, type ObservedPlacement } from '../../kubernetes/controllers/taints/can-move.ts';
 import { leftoverOf } from '../../kubernetes/controllers/volumes/copy-marks.ts';
@@ -11,12 +11,12 @@ import { replacementIdOf } from '../../kubernetes/controllers/volumes/restore-ma
 import { isHistoryClaim } from '../monitoring/names.ts';
 import { peerOf, usableCopies } from '../storage/arbiter.ts';
 import { chooseMachine } from '../storage/leader/placement.ts';
-import { isReleased, nodeOf, type SiteObjects, StorageView } from '../storage/leader/site.ts';
+import { isReleased, type SiteObjects, StorageView } from '../storage/leader/site.ts';
 import { sizeText, titleOf } from '../storage/volume-object.ts';
 
 export interface ObservedEvacuation extends SiteObjects {
   readonly node: string;
-  readonly claims: readonly ApiObject[];
+  readonly claims: readonly ClaimObject[];
   /** Whether a member has a version that moves no copies. */
   readonly hasOlderMember: boolean;
 }
@@ -33,7 +33,7 @@ export type EvacuationStep = { readonly title: string } & (
 /** Returns a step for each volume that still needs the machine. */
 export function planEvacuation(seen: ObservedEvacuation): readonly EvacuationStep[] {
   const site = new StorageView(seen);
-  const claims = new Map(seen.claims.map((claim) => [stringAt(claim, 'spec', 'volumeName'), claim]));
+  const claims = new Map(seen.claims.map((claim) => [claim.spec?.volumeName ?? '', claim]));
   return seen.volumes.flatMap((volume): EvacuationStep | [] => {
     const [name = '', record] = [volume.metadata.name, recordOf(volume)];
     const isHere = record
@@ -43,10 +43,9 @@ export function planEvacuation(seen: ObservedEvacuation): readonly EvacuationSte
     if (!isHere || leftoverOf(volume) === 'copy') return [];
     const claim = claims.get(name);
     const title = claim ? keyOf(claim) : name;
-    const isDeleted =
-      stringAt(volume, 'spec', 'persistentVolumeReclaimPolicy') === 'Delete' &&
-      stringAt(volume, 'spec', 'claimRef', 'uid') !== '';
-    if (claim === undefined && isDeleted)
+    const isReclaimed =
+      volume.spec?.persistentVolumeReclaimPolicy === 'Delete' && Boolean(volume.spec?.claimRef?.uid);
+    if (claim === undefined && isReclaimed)
       return {
         title,
         kind: 'wait',
@@ -70,7 +69,7 @@ function needsNode(record: VolumeRecord, node: string): boolean {
 function planDirectory(
   seen: ObservedEvacuation,
   site: StorageView,
-  claim: ApiObject,
+  claim: ClaimObject,
   volume: string,
 ): EvacuationStep {
   const title = keyOf(claim);
@@ -164,6 +163,6 @@ function openNodes({ node, nodes, members }: ObservedEvacuation, site: StorageVi
   const isWitness = (name: string) => members.some((one) => one.name === name && one.isWitness);
   return nodes.filter((one) => {
     const name = keyOf(one);
-    return name !== node && site.isOnline(name) && !isWitness(name) && !isSet(one, 'spec', 'unschedulable');
+    return name !== node && site.isOnline(name) && !isWitness(name) && !one.spec?.unschedulable;
   });
 }

@@ -2,25 +2,24 @@
  * Plans how the pods leave a machine before it restarts. Each workload moves one pod at a time, and waits
  * until the replacement is ready. Pure.
  */
-import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { listAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { ApiObject, PodObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { controllerOf } from '../../kubernetes/client/machinery/ownership.ts';
 import { hasEnded, isActive, isReady } from '../../kubernetes/client/machinery/pod-state.ts';
 
 export interface DrainObservation {
   readonly node: string;
   /** The pods of all nodes. */
-  readonly pods: readonly ApiObject[];
+  readonly pods: readonly PodObject[];
   /** `moved` of the last plan. */
   readonly moved: Readonly<Record<string, number>>;
   /** Whether another machine could run the pod's replacement. */
-  readonly canMove: (pod: ApiObject) => boolean;
+  readonly canMove: (pod: PodObject) => boolean;
   /** Groups of this node's pods that share a volume with one writer. */
   readonly groups: readonly (readonly ApiObject[])[];
   /** Whether the replacement may start while the pod still runs. */
-  readonly canSurge: (pod: ApiObject) => boolean;
+  readonly canSurge: (pod: PodObject) => boolean;
   /** Whether the replacement is worth waiting for. It is not if the workload was already broken. */
-  readonly isAwaited: (pod: ApiObject) => boolean;
+  readonly isAwaited: (pod: PodObject) => boolean;
 }
 
 export interface DrainPlan {
@@ -40,7 +39,7 @@ const awaitedKinds = ['ReplicaSet', 'ReplicationController', 'StatefulSet'];
 
 export function planDrain(seen: DrainObservation): DrainPlan {
   const plan = { evict: [] as ApiObject[], surge: [] as ApiObject[], moved: { ...seen.moved }, podsLeft: 0 };
-  const groupOf = (pod: ApiObject) => seen.groups.find((group) => group.includes(pod));
+  const groupOf = (pod: PodObject) => seen.groups.find((group) => group.includes(pod));
   const living = seen.pods.filter((pod) => !hasEnded(pod));
   for (const [uid, pods] of Map.groupBy(living, (pod) => controllerOf(pod)?.uid ?? '')) {
     const leaving = pods.filter((pod) => (groupOf(pod) ?? [pod]).every((one) => mustLeave(one, seen)));
@@ -65,15 +64,15 @@ export function planDrain(seen: DrainObservation): DrainPlan {
  * Pods of a DaemonSet stay, because they belong to this machine. Pods without a controller stay too, because
  * nobody would recreate them on another machine. They run again after the restart.
  */
-function mustLeave(pod: ApiObject, { node, canMove }: DrainObservation): boolean {
+function mustLeave(pod: PodObject, { node, canMove }: DrainObservation): boolean {
   const kind = controllerOf(pod)?.kind;
-  return stringAt(pod, 'spec', 'nodeName') === node && !!kind && kind !== 'DaemonSet' && canMove(pod);
+  return (pod.spec?.nodeName ?? '') === node && !!kind && kind !== 'DaemonSet' && canMove(pod);
 }
 
-function isServing(pod: ApiObject): boolean {
+function isServing(pod: PodObject): boolean {
   return isActive(pod) && isReady(pod);
 }
 
-function isUnschedulable(pod: ApiObject): boolean {
-  return listAt(pod, 'status', 'conditions').some((one) => stringAt(one, 'reason') === 'Unschedulable');
+function isUnschedulable(pod: PodObject): boolean {
+  return (pod.status?.conditions ?? []).some((one) => one.reason === 'Unschedulable');
 }

@@ -1,7 +1,6 @@
 /** Evicts pods of a machine that is about to restart. */
 
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { isSet } from '../../kubernetes/api/objects/read-path.ts';
 import { ApiError } from '../../kubernetes/api/status.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
@@ -16,7 +15,7 @@ export async function evict(
   pod: ApiObject,
   isDryRun = false,
 ): Promise<string | null> {
-  if (isSet(pod.metadata, 'deletionTimestamp')) return null;
+  if (pod.metadata.deletionTimestamp !== undefined) return null;
   const { namespace = '', name = '' } = pod.metadata;
   const eviction = {
     kind: 'Eviction',

@@ -1,7 +1,12 @@
 /** Observes the pods for `drain.ts`, and carries out its plan. */
 
-import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { isSet, listAt, objectAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import type {
+  ApiObject,
+  NodeObject,
+  ObjectLike,
+  PodObject,
+} from '../../kubernetes/api/objects/object-bytes.ts';
+import type { Deployment } from '../../kubernetes/api/schemas/generated/types/api-apps-v1.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import { controllerOf } from '../../kubernetes/client/machinery/ownership.ts';
@@ -42,7 +47,7 @@ export async function observeDrain(
   const deployments = informers.of(resources.deployments);
   await Promise.all([pods, nodes, claims, volumes, sets, deployments].map(({ synced }) => synced));
   const volumeOf = (namespace: string, claim: string) =>
-    volumes.lister.byKey(stringAt(claims.lister.get(namespace, claim), 'spec', 'volumeName'));
+    volumes.lister.byKey(claims.lister.get(namespace, claim)?.spec?.volumeName ?? '');
   const parentOf = (
     child: ApiObject | null,
     { lister }: typeof sets | typeof deployments,
@@ -51,13 +56,15 @@ export async function observeDrain(
     const found = lister.get(child?.metadata.namespace ?? '', owner?.name ?? '');
     return found?.metadata.uid === owner?.uid ? found : null;
   };
-  const hasLocalData = (pod: ApiObject): boolean =>
+  const hasLocalData = (pod: PodObject): boolean =>
     claimsOf(pod)
       .map((claim) => volumeOf(pod.metadata.namespace ?? '', claim))
-      .some(
-        (volume) => stringAt(volume, 'metadata', 'annotations', provisionerAnnotation) === localProvisioner,
-      );
-  const placement = { nodes: nodes.lister.all(), volumeOf, ownerOf: (pod: ApiObject) => parentOf(pod, sets) };
+      .some((volume) => volume?.metadata.annotations?.[provisionerAnnotation] === localProvisioner);
+  const placement = {
+    nodes: nodes.lister.all(),
+    volumeOf,
+    ownerOf: (pod: PodObject) => parentOf(pod, sets),
+  };
   return planDrain({
     node,
     moved,
@@ -75,15 +82,13 @@ export async function observeDrain(
   });
 }
 
-function claimsOf(pod: ApiObject): readonly string[] {
-  return listAt(pod, 'spec', 'volumes').flatMap(
-    (one) => stringAt(one, 'persistentVolumeClaim', 'claimName') || [],
-  );
+function claimsOf(pod: PodObject): readonly string[] {
+  return (pod.spec?.volumes ?? []).flatMap((one) => one.persistentVolumeClaim?.claimName || []);
 }
 
 /** A Deployment whose own updates run two pods at once can also do so for a restart. */
-function allowsSurge(deployment: ApiObject | null): boolean {
-  const { maxSurge = 0 } = objectAt(deployment, 'spec', 'strategy', 'rollingUpdate');
+function allowsSurge(deployment: ObjectLike<Deployment> | null): boolean {
+  const { maxSurge = 0 } = deployment?.spec?.strategy?.rollingUpdate ?? {};
   return Number.parseInt(String(maxSurge), 10) > 0;
 }
 
@@ -97,21 +102,20 @@ export async function movePods(client: ApiClient, plan: DrainPlan): Promise<stri
 }
 
 /** Takes back the additional pods of a drain that has ended early. */
-export async function endSurges(client: ApiClient, pods: readonly ApiObject[]): Promise<void> {
+export async function endSurges(client: ApiClient, pods: readonly PodObject[]): Promise<void> {
   for (const pod of pods) if (isReplacedFirst(pod) && isActive(pod)) await markPod(client, pod, null);
 }
 
-function markPod(client: ApiClient, pod: ApiObject, value: string | null): Promise<unknown> {
+function markPod(client: ApiClient, pod: PodObject, value: string | null): Promise<unknown> {
   const body = { metadata: { annotations: { [replaceFirstAnnotation]: value } } };
   return client.patch(refIn(resources.pods, pod.metadata), { kind: 'merge', body });
 }
 
 /** A node that an operator has cordoned is left alone. */
-export async function cordon(client: ApiClient, node: ApiObject | null, departure: Drain): Promise<void> {
+export async function cordon(client: ApiClient, node: NodeObject | null, departure: Drain): Promise<void> {
   if (node === null) return;
   const { version, isLeaving: mustLeave } = departure;
-  if (isSet(node.spec as object, 'unschedulable') && (!isDraining(node) || isLeaving(node) === mustLeave))
-    return;
+  if (node.spec?.unschedulable && (!isDraining(node) || isLeaving(node) === mustLeave)) return;
   const annotations = { [cordonAnnotation]: version, [leavingAnnotation]: mustLeave ? version : null };
   const body = { metadata: { annotations }, spec: { unschedulable: true } };
   await client.patch(refIn(resources.nodes, node.metadata), { kind: 'merge', body });

@@ -1,8 +1,8 @@
 /** Reads and writes the ConfigMap with the state of the cluster's updates. */
 
 import { isDeepStrictEqual } from 'node:util';
-import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { objectAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { ObjectLike } from '../../kubernetes/api/objects/object-bytes.ts';
+import type { ConfigMap } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { ApiError } from '../../kubernetes/api/status.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { writeIfUnchanged } from '../../kubernetes/client/object-records.ts';
@@ -16,7 +16,7 @@ export interface StoredState {
   /** Why the update source cannot be read; null if it can. */
   readonly problem: string | null;
   /** Null if there is no ConfigMap yet. */
-  readonly object: ApiObject | null;
+  readonly object: ObjectLike<ConfigMap> | null;
 }
 
 export const stateRef = { ...resources.configMaps, namespace: 'kube-system', name: stateName };
@@ -26,11 +26,11 @@ export async function readStored(client: Pick<ApiClient, 'find'>): Promise<Store
   return stateOf(await client.find(stateRef));
 }
 
-export function stateOf(object: ApiObject | null): StoredState | null {
-  const data = (object?.data ?? {}) as Readonly<Record<string, string>>;
+export function stateOf(object: ObjectLike<ConfigMap> | null): StoredState | null {
+  const data = object?.data ?? {};
   const state = object === null ? firstState : readState(data.state ?? '');
   if (state === null) return null;
-  return { state, text: stringAt(object, 'data', 'status'), problem: data.problem ?? null, object };
+  return { state, text: data.status ?? '', problem: data.problem ?? null, object };
 }
 
 /**
@@ -48,8 +48,7 @@ export async function writeStored(
     ...(next.problem === null ? {} : { problem: next.problem }),
   };
   const { object } = before;
-  if (!isDeepStrictEqual({ ...objectAt(object, 'data') }, data))
-    await writeIfUnchanged(client, stateRef, object, data);
+  if (!isDeepStrictEqual({ ...object?.data }, data)) await writeIfUnchanged(client, stateRef, object, data);
 }
 
 const maxAttempts = 5;

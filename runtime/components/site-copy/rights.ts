@@ -1,7 +1,11 @@
 /** Reads the objects of the site, and selects those that a user may list, with the API's own RBAC code. */
 import type { Store } from '../../datastore/store.ts';
-import type { ApiObject, Typed } from '../../kubernetes/api/objects/object-bytes.ts';
-import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import type {
+  ApiObject,
+  ClaimObject,
+  Typed,
+  VolumeObject,
+} from '../../kubernetes/api/objects/object-bytes.ts';
 import type { UserInfo } from '../../kubernetes/api/user.ts';
 import { type Authorizer, allowMasters, anyOf } from '../../kubernetes/apiserver/authorization/authorizer.ts';
 import { rbacAuthorizer } from '../../kubernetes/apiserver/authorization/rbac.ts';
@@ -99,10 +103,10 @@ export class Rights {
   }
 
   /** The right to a claim covers its volume. Naming the volume of another claim is not enough. */
-  volumeOf(claim: ApiObject): ApiObject | null {
-    const key = `/registry/persistentvolumes/${stringAt(claim, 'spec', 'volumeName')}`;
-    const volume = this.#copy?.objects.get('persistentvolumes')?.get(key) ?? null;
-    return stringAt(volume, 'spec', 'claimRef', 'uid') === claim.metadata.uid ? volume : null;
+  volumeOf(claim: ClaimObject): ApiObject | null {
+    const key = `/registry/persistentvolumes/${claim.spec?.volumeName ?? ''}`;
+    const volume: VolumeObject | null = this.#copy?.objects.get('persistentvolumes')?.get(key) ?? null;
+    return (volume?.spec?.claimRef?.uid ?? '') === claim.metadata.uid ? volume : null;
   }
 
   #may(request: Resource & Record<'verb' | 'subresource' | 'namespace' | 'name', string>): boolean {

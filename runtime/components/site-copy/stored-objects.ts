@@ -6,9 +6,17 @@ import { addressesName } from '../../admin/dashboard.ts';
 import { within } from '../../base/within.ts';
 import { prefixEnd } from '../../datastore/state-machine/model.ts';
 import type { Store } from '../../datastore/store.ts';
+import type { ObjectLike } from '../../kubernetes/api/objects/object-bytes.ts';
 import { type ApiObject, decodeFromStore } from '../../kubernetes/api/objects/object-bytes.ts';
-import { listAt, objectAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { DeploymentSpec } from '../../kubernetes/api/schemas/generated/types/api-apps-v1.ts';
+import type { CronJobSpec } from '../../kubernetes/api/schemas/generated/types/api-batch-v1.ts';
+import type {
+  ConfigMap,
+  Container,
+  PodSpec,
+} from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { type Binding, readBinding } from '../../kubernetes/apiserver/authorization/rbac-index.ts';
+import { selectedNodeAnnotation } from '../../kubernetes/controllers/volumes/external-volumes.ts';
 import { provisionerAnnotation } from '../../kubernetes/controllers/volumes/local-class.ts';
 
 type Reader = Pick<Store, 'range'>;
@@ -52,7 +60,10 @@ export async function readBindings(store: Reader): Promise<readonly Binding[]> {
 /** Returns '' if there is none, or if the store does not answer. */
 export async function readPublishedAddress(store: Reader, node: string): Promise<string> {
   const key = `/registry/configmaps/${addressesName.namespace}/${addressesName.name}`;
-  return stringAt(await within(limitMilliseconds, readObject(store, key)).catch(() => null), 'data', node);
+  const map: ObjectLike<ConfigMap> | null = await within(limitMilliseconds, readObject(store, key)).catch(
+    () => null,
+  );
+  return new Map(Object.entries(map?.data ?? {})).get(node) ?? '';
 }
 
 async function readObject(store: Reader, key: string): Promise<ApiObject | null> {
@@ -65,32 +76,35 @@ async function readObject(store: Reader, key: string): Promise<ApiObject | null>
   }
 }
 
-export const selectedNode = 'volume.kubernetes.io/selected-node';
-
 /** Drops the large fields that the page does not show, such as templates and environment variables. */
-function trim(object: ApiObject): ApiObject {
+function trim(object: ObjectLike<{ spec: Partial<PodSpec & DeploymentSpec & CronJobSpec> }>): ApiObject {
   const { managedFields: _, annotations, ...metadata } = object.metadata;
-  const { template, jobTemplate: _job, ...spec } = objectAt(object, 'spec');
-  const kept = Object.entries(objectAt(annotations)).filter(
-    ([name]) => name === selectedNode || name === provisionerAnnotation || /^trivet(\.local)?\//.test(name),
+  const { template, jobTemplate: _job, ...spec } = object.spec ?? {};
+  const kept = Object.entries(annotations ?? {}).filter(
+    ([name]) =>
+      name === selectedNodeAnnotation || name === provisionerAnnotation || /^trivet(\.local)?\//.test(name),
   );
-  const only = (field: string, ...names: string[]) =>
-    listAt(spec, field).map((item) => Object.fromEntries(names.map((name) => [name, objectAt(item)[name]])));
+  const images = (containers: readonly Container[] = []) =>
+    containers.map(({ name, image }) => ({ name, image }));
   const ofPod = () => ({
     nodeName: spec.nodeName,
     nodeSelector: spec.nodeSelector,
-    affinity: { nodeAffinity: objectAt(spec, 'affinity').nodeAffinity },
+    affinity: { nodeAffinity: spec.affinity?.nodeAffinity },
     tolerations: spec.tolerations,
-    containers: only('containers', 'name', 'image'),
-    initContainers: only('initContainers', 'name', 'image'),
-    volumes: only('volumes', 'name', 'persistentVolumeClaim', 'ephemeral'),
+    containers: images(spec.containers),
+    initContainers: images(spec.initContainers),
+    volumes: (spec.volumes ?? []).map(({ name, persistentVolumeClaim, ephemeral }) => ({
+      name,
+      persistentVolumeClaim,
+      ephemeral,
+    })),
   });
-  const nodeName = stringAt(template, 'spec', 'nodeName');
+  const nodeName = template?.spec?.nodeName ?? '';
   // A clone has its own strings. Those of the parser may keep the whole text of the object in memory.
   return structuredClone({
     ...object,
     metadata: { ...metadata, annotations: Object.fromEntries(kept) },
     spec:
       object.kind === 'Pod' ? ofPod() : { ...spec, ...(nodeName && { template: { spec: { nodeName } } }) },
-  }) as ApiObject;
+  });
 }

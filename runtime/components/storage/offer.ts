@@ -1,7 +1,6 @@
 /** A node that can keep copies says so in an annotation of its Node, with its free space in bytes. */
 
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import { isWitnessNode } from '../../kubernetes/api/witness-node.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
@@ -11,7 +10,7 @@ import { mebibyte } from './volume-object.ts';
 const offerAnnotation = 'trivet/storage';
 
 export function offerOf(node: ApiObject | null): number | null {
-  const bytes = Number.parseInt(stringAt(node, 'metadata', 'annotations', offerAnnotation), 10);
+  const bytes = Number.parseInt(node?.metadata.annotations?.[offerAnnotation] ?? '', 10);
   // A witness may still have the offer from its time as an ordinary node.
   return Number.isNaN(bytes) || isWitnessNode(node) ? null : bytes;
 }

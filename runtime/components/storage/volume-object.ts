@@ -1,7 +1,6 @@
 /** Puts a record into its PersistentVolume. Pure. */
 
-import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { objectAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { ApiObject, VolumeObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { canonicalQuantity } from '../../kubernetes/api/schemas/quantity.ts';
 import { entryFor } from '../../kubernetes/client/object-records.ts';
 import { holderOf } from '../../kubernetes/controllers/volumes/find-volume.ts';
@@ -27,7 +26,7 @@ export function originOf(clusterId: string, { metadata }: ApiObject): string {
  * Returns `NAMESPACE/PVC`, or the volume's own name if it has no claim. A released volume gets a title that
  * commands accept too, because the name of its former claim would lead them to another volume.
  */
-export function titleOf(volume: ApiObject): string {
+export function titleOf(volume: VolumeObject): string {
   const [holder, { name = '' }] = [holderOf(volume), volume.metadata];
   if (holder === null) return name;
   return holder.state === 'released' ? `persistentvolume/${name}` : `${holder.namespace}/${holder.name}`;
@@ -38,7 +37,7 @@ export function sizeText(bytes: number): string {
 }
 
 /** The node affinity changes in the same write, so the scheduler always knows where the data is. */
-export function withRecord(volume: ApiObject, next: VolumeRecord): ApiObject {
+export function withRecord(volume: VolumeObject, next: VolumeRecord): ApiObject {
   const record = { ...next, revision: (recordOf(volume)?.revision ?? 0) + 1 };
   const usable = usableCopies(record);
   const values = (usable.length > 0 ? usable : record.copies).map(({ node }) => node);
@@ -51,7 +50,7 @@ export function withRecord(volume: ApiObject, next: VolumeRecord): ApiObject {
     ...volume,
     metadata: { ...volume.metadata, annotations },
     spec: {
-      ...objectAt(volume, 'spec'),
+      ...volume.spec,
       capacity: { storage: sizeText(record.fileSystemBytes) },
       nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [expression] }] } },
     },

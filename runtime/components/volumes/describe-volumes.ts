@@ -1,13 +1,16 @@
 /** Describes claims and volumes for `trivet volumes` and for the dashboard. Pure. */
 
 import type { NodeStatus } from '../../admin/protocol.ts';
-import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { listAt, numberAt, objectAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { ApiObject, VolumeObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { nanosOf } from '../../kubernetes/api/quantities.ts';
-import type { PersistentVolume, Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import type { Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { keyOf, resources } from '../../kubernetes/client/object-ref.ts';
 import { cloneSourceOf, isBegun, snapshotTimeOf } from '../../kubernetes/controllers/volumes/copy-marks.ts';
-import { allowsManyNodes, driverOf } from '../../kubernetes/controllers/volumes/external-volumes.ts';
+import {
+  allowsManyNodes,
+  driverOf,
+  selectedNodeAnnotation,
+} from '../../kubernetes/controllers/volumes/external-volumes.ts';
 import { holderOf } from '../../kubernetes/controllers/volumes/find-volume.ts';
 import { explainLoss, isLocalVolume, isLost } from '../../kubernetes/controllers/volumes/local-state.ts';
 import {
@@ -16,11 +19,16 @@ import {
   replicationOf,
 } from '../../kubernetes/controllers/volumes/replicated-class.ts';
 import { retainedAnnotation } from '../../kubernetes/controllers/volumes/restore-marks.ts';
+import type { VolumeStats } from '../../kubernetes/node/stats/storage-use.ts';
 import { ownerOf } from '../problems/application-problems.ts';
 import type { Rights } from '../site-copy/rights.ts';
 import type { State } from '../site-copy/state.ts';
-import { selectedNode } from '../site-copy/stored-objects.ts';
 import type { CopyView, VolumeView } from './volume-view.ts';
+
+/** The part of a node's page `stats/summary` that has the use of volumes. */
+export interface VolumeSummary {
+  readonly pods?: readonly { readonly volume?: readonly VolumeStats[] }[];
+}
 
 /** Null without a quorum, because a node then does not know which machines are online. */
 type Members = readonly Pick<NodeStatus, 'name' | 'online'>[] | null;
@@ -48,7 +56,7 @@ export function describeVolumes(rights: Rights, members: Members): readonly Volu
       namespace: metadata.namespace ?? '',
       name: metadata.name ?? '',
       volume: volume?.metadata.name ?? '',
-      node: nodeOf(volume) ?? pods[0]?.spec?.nodeName ?? metadata.annotations?.[selectedNode] ?? '',
+      node: nodeOf(volume) ?? pods[0]?.spec?.nodeName ?? metadata.annotations?.[selectedNodeAnnotation] ?? '',
       sizeBytes: bytesOf(status?.capacity?.storage ?? spec?.resources?.requests?.storage),
       storageClass: spec?.storageClassName ?? '',
       users: [...new Set(pods.map((pod) => ownerOf(pod).name))],
@@ -63,11 +71,9 @@ export function describeVolumes(rights: Rights, members: Members): readonly Volu
 }
 
 /** Reads the used bytes of claims, by `NAMESPACE/NAME`, from the nodes' pages `stats/summary`. */
-export function usedBytesIn(summaries: readonly unknown[]): ReadonlyMap<string, number> {
-  const all = summaries.flatMap((page) => listAt(page, 'pods')).flatMap((pod) => listAt(pod, 'volume'));
-  return new Map(
-    all.map((one) => [keyOf({ metadata: objectAt(one, 'pvcRef') }), numberAt(one, 'usedBytes')]),
-  );
+export function usedBytesIn(summaries: readonly (VolumeSummary | null)[]): ReadonlyMap<string, number> {
+  const all = summaries.flatMap((page) => page?.pods ?? []).flatMap((pod) => pod.volume ?? []);
+  return new Map(all.map((one) => [keyOf({ metadata: one.pvcRef ?? {} }), one.usedBytes]));
 }
 
 function claimsOf({ metadata, spec }: Pod): readonly string[] {
@@ -88,8 +94,8 @@ function withSnapshot(claim: ApiObject, health: Health): Health {
   return { ...health, state: { tone: 'good', text: 'Snapshot' }, advice };
 }
 
-function describeUnclaimed(volume: ApiObject, members: Members): VolumeView {
-  const { spec, status } = volume as PersistentVolume;
+function describeUnclaimed(volume: VolumeObject, members: Members): VolumeView {
+  const { spec, status } = volume;
   const health = healthOf(volume, members);
   const phase: State = {
     tone: status?.phase === 'Failed' ? 'warning' : 'neutral',
@@ -109,20 +115,20 @@ function describeUnclaimed(volume: ApiObject, members: Members): VolumeView {
   };
 }
 
-function adviseUnclaimed(volume: ApiObject): string {
+function adviseUnclaimed(volume: VolumeObject): string {
   const { namespace, name, state } = holderOf(volume) ?? {};
   if (!name || !(isLocalVolume(volume) || replicationOf(volume))) return '';
   if (state === 'reserved') return `It is reserved for the PVC ${namespace}/${name}.`;
   return `To use the former data of ${namespace}/${name} again: trivet volumes bring-back ${keyOf(volume)}`;
 }
 
-function adviseRetained(volume: ApiObject | null): string {
-  const isMarked = stringAt(volume, 'metadata', 'annotations', retainedAnnotation) !== '';
-  if (!isMarked || stringAt(volume, 'spec', 'persistentVolumeReclaimPolicy') !== 'Retain') return '';
+function adviseRetained(volume: VolumeObject | null): string {
+  const isMarked = Boolean(volume?.metadata.annotations?.[retainedAnnotation]);
+  if (!isMarked || volume?.spec?.persistentVolumeReclaimPolicy !== 'Retain') return '';
   return `A restore has set the reclaim policy of ${volume?.metadata.name} to Retain. Set it to Delete again if no other cluster uses the data.`;
 }
 
-function healthOf(volume: ApiObject | null, members: Members): Health {
+function healthOf(volume: VolumeObject | null, members: Members): Health {
   if (volume !== null && isLost(volume))
     return { state: { tone: 'critical', text: 'Lost' }, advice: explainLoss(volume), copies: [] };
   const absenceOf = (node: string): string | null => {
@@ -188,16 +194,16 @@ function unboundHealth(phase: string | undefined, isUsed: boolean): Health {
 }
 
 /** The writer of a replicated volume, or the only node that reaches another volume. Otherwise null. */
-function nodeOf(volume: ApiObject | null): string | null {
+function nodeOf(volume: VolumeObject | null): string | null {
   const replication = replicationOf(volume);
   if (replication !== null) return replication.writer ?? '';
   // Drivers for a machine's own disks have their own labels, such as topology.topolvm.io/node.
   const nodeKey = driverOf(volume) === '' ? /^kubernetes\.io\/hostname$/ : /\/(hostname|node|nodename)$/;
-  const names = listAt(volume, 'spec', 'nodeAffinity', 'required', 'nodeSelectorTerms')
-    .flatMap((term) => listAt(term, 'matchExpressions'))
-    .filter((one) => nodeKey.test(stringAt(one, 'key')) && stringAt(one, 'operator') === 'In')
-    .flatMap((one) => listAt(one, 'values'));
-  return names.length === 1 ? String(names[0]) : null;
+  const names = (volume?.spec?.nodeAffinity?.required?.nodeSelectorTerms ?? [])
+    .flatMap((term) => term.matchExpressions ?? [])
+    .filter((one) => nodeKey.test(one.key) && one.operator === 'In')
+    .flatMap((one) => one.values ?? []);
+  return names.length === 1 ? names[0]! : null;
 }
 
 function bytesOf(quantity = '0'): number {

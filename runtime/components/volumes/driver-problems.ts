@@ -1,9 +1,8 @@
 /** Finds the volumes of CSI drivers that need a person. */
-
 import { type Problem, problemOf } from '../../base/problems/problem.ts';
-import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
+import type { ApiObject, ClaimObject, ObjectLike } from '../../kubernetes/api/objects/object-bytes.ts';
 import { hasCondition } from '../../kubernetes/api/objects/object-state.ts';
-import { isSet, stringAt, stringsAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { VolumeAttachment } from '../../kubernetes/api/schemas/generated/types/api-storage-v1.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { listerOf } from '../../kubernetes/client/machinery/object-index.ts';
 import type { Resource } from '../../kubernetes/client/object-ref.ts';
@@ -70,7 +69,7 @@ function usesOf(seen: Seen): readonly Use[] {
   const uses = new Map<string, Use>(demandsOf(seen).map((one) => [one.name, one]));
   for (const holder of seen.nodes.lister.all().filter((one) => !isOutOfService(one))) {
     const node = keyOf(holder);
-    for (const uniqueName of stringsAt(holder, 'status', 'volumesInUse')) {
+    for (const uniqueName of holder.status?.volumesInUse ?? []) {
       const [name, volume] = [attachmentName(uniqueName, node), volumes.get(uniqueName)];
       if (volume !== undefined && !uses.has(name)) uses.set(name, { name, node, volume });
     }
@@ -102,31 +101,31 @@ function heldByLostNode({ node, title, namespace }: HeldDisk): Problem {
 }
 
 /** The driver's error is not quoted, because problems leave the site, and it may contain credentials. */
-function stuckAttachment(attachment: ApiObject, { volumes }: Seen): Problem | null {
-  const isLeaving = isSet(attachment.metadata, 'deletionTimestamp');
-  const volume = volumes.lister.byKey(stringAt(attachment, 'spec', 'source', 'persistentVolumeName'));
+function stuckAttachment(attachment: ObjectLike<VolumeAttachment>, { volumes }: Seen): Problem | null {
+  const isLeaving = attachment.metadata.deletionTimestamp !== undefined;
+  const volume = volumes.lister.byKey(attachment.spec?.source.persistentVolumeName ?? '');
   if (volume === null || (isAttached(attachment) && !isLeaving)) return null;
-  const node = stringAt(attachment, 'spec', 'nodeName');
-  const hasError = isSet(attachment, 'status', isLeaving ? 'detachError' : 'attachError');
+  const node = attachment.spec?.nodeName ?? '';
+  const hasError = attachment.status?.[isLeaving ? 'detachError' : 'attachError'] !== undefined;
   const remedy = hasError
     ? 'reports an error: read it, and correct its cause'
     : 'does not answer: check that the pod with its attacher runs';
   return problemOf('AttachmentStuck', `Volume ${titleOf(volume)}`, {
     key: `AttachmentStuck/${keyOf(attachment)}`,
     title: `The volume of ${titleOf(volume)} cannot be ${isLeaving ? 'detached from' : 'attached to'} ${node}.`,
-    advice: `The driver ${stringAt(attachment, 'spec', 'attacher')} ${remedy}.`,
+    advice: `The driver ${attachment.spec?.attacher ?? ''} ${remedy}.`,
     command: `kubectl describe volumeattachment ${keyOf(attachment)}`,
     namespace: claimOf(volume)?.namespace ?? '',
     nodes: [node],
   });
 }
 
-function unansweredClaim(claim: ApiObject): Problem | null {
+function unansweredClaim(claim: ClaimObject): Problem | null {
   const { namespace = '', name } = claim.metadata;
-  if (awaitedProvisionerOf(claim) === '' || isSet(claim.metadata, 'deletionTimestamp')) return null;
+  if (awaitedProvisionerOf(claim) === '' || claim.metadata.deletionTimestamp !== undefined) return null;
   return problemOf('VolumeNotProvisioned', `Volume ${keyOf(claim)}`, {
     title: `The PVC ${keyOf(claim)} gets no volume.`,
-    advice: `Check that the provisioner of the class ${stringAt(claim, 'spec', 'storageClassName')} is installed and runs. The PVC's events have its errors.`,
+    advice: `Check that the provisioner of the class ${claim.spec?.storageClassName ?? ''} is installed and runs. The PVC's events have its errors.`,
     command: `kubectl -n ${namespace} describe pvc ${name}`,
     namespace,
   });

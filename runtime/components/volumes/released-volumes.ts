@@ -1,19 +1,18 @@
 /** Names the volumes that reverts and rollbacks have left behind, because they can fill a disk. Pure. */
 import { type Problem, problemOf } from '../../base/problems/problem.ts';
-import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { VolumeObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { holderOf } from '../../kubernetes/controllers/volumes/find-volume.ts';
 import { provisionerAnnotation } from '../../kubernetes/controllers/volumes/local-class.ts';
 
 /** Further volumes are only counted. */
 const maxNamed = 3;
 
-export function noticeReleased(volumes: readonly ApiObject[]): readonly Problem[] {
+export function noticeReleased(volumes: readonly VolumeObject[]): readonly Problem[] {
   const claims = volumes
     .filter(
       (one) =>
-        stringAt(one, 'spec', 'persistentVolumeReclaimPolicy') === 'Retain' &&
-        /^trivet\b/.test(stringAt(one, 'metadata', 'annotations', provisionerAnnotation)),
+        one.spec?.persistentVolumeReclaimPolicy === 'Retain' &&
+        /^trivet\b/.test(one.metadata.annotations?.[provisionerAnnotation] ?? ''),
     )
     .map(holderOf)
     .flatMap((holder) => (holder?.state === 'released' ? `${holder.namespace}/${holder.name}` : []));

@@ -1,5 +1,4 @@
 /** Reads and writes declared records (`base/records/record.ts`) in ConfigMaps, Secrets and annotations. */
-
 import { decodeOrNull, type Place, RecordError, type StoredRecord } from '../../base/records/record.ts';
 import type { ApiObject, ObjectLike } from '../api/objects/object-bytes.ts';
 import type { ConfigMap } from '../api/schemas/generated/types/api-core-v1.ts';

@@ -1,5 +1,4 @@
 /** The names of resources, and the request paths of objects. Pure. */
-
 import type { ObjectMetadata } from '../api/objects/object-bytes.ts';
 import type { WithMetadata } from '../api/objects/object-state.ts';
 import type * as admissionregistration from '../api/schemas/generated/types/api-admissionregistration-v1.ts';

@@ -2,8 +2,7 @@
  * Finds endpoints on lost machines (those that the cluster can no longer reach), without waiting for a
  * controller to update the EndpointSlices. Pure.
  */
-import type { ObjectLike } from '../api/objects/object-bytes.ts';
-import type { Node } from '../api/schemas/generated/types/api-core-v1.ts';
+import type { NodeObject } from '../api/objects/object-bytes.ts';
 import { keyOf } from '../client/object-ref.ts';
 import { normalAddress } from './addresses.ts';
 import type { Members } from './members.ts';
@@ -20,7 +19,7 @@ export interface LostMachines {
 
 /** @param ownName the name of this node, which never counts as lost */
 export function lostMachines(
-  nodes: readonly ObjectLike<Node>[],
+  nodes: readonly NodeObject[],
   ownName: string,
   members: Pick<Members, 'isOnline'>,
 ): LostMachines {

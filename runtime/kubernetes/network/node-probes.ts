@@ -6,11 +6,9 @@
  * machine's kernel refuses it at once, even if all its programs are busy. So a probe also tests the path that
  * connections to pods take.
  */
-
 import net from 'node:net';
 import { pause } from '../../base/clock.ts';
-import type { ApiObject, ObjectLike } from '../api/objects/object-bytes.ts';
-import type { Node } from '../api/schemas/generated/types/api-core-v1.ts';
+import type { ApiObject, NodeObject } from '../api/objects/object-bytes.ts';
 import { keyOf, resources } from '../client/object-ref.ts';
 import type { NetworkContext } from './context.ts';
 import type { Members } from './members.ts';
@@ -139,7 +137,7 @@ function isInDoubt({ probes, agent }: Peer): boolean {
 const addresses = new WeakMap<ApiObject, string | null>();
 
 /** Returns the node's address in the pod network. */
-export function addressOf(node: ObjectLike<Node>): string | null {
+export function addressOf(node: NodeObject): string | null {
   if (!addresses.has(node))
     addresses.set(node, rangesOfNode(node.spec?.podCIDRs ?? [])[0]?.nodeAddress ?? null);
   return addresses.get(node) ?? null;

@@ -1,7 +1,6 @@
 /** Applies the changes of pods and nodes to the cluster state and to the queue of waiting pods. */
-
 import { isDeepStrictEqual } from 'node:util';
-import type { ApiObject, ObjectLike } from '../api/objects/object-bytes.ts';
+import type { ApiObject, PodObject } from '../api/objects/object-bytes.ts';
 import type { Pod } from '../api/schemas/generated/types/api-core-v1.ts';
 import type { Change, Informer } from '../client/machinery/informer.ts';
 import { hasEnded } from '../client/machinery/pod-state.ts';
@@ -25,7 +24,7 @@ export interface Followed {
    */
   readonly assumed: Set<string>;
   /** Called before a waiting pod is put on the queue. */
-  readonly onWaiting: (pod: ObjectLike<Pod>) => void;
+  readonly onWaiting: (pod: PodObject) => void;
   /** Called with the UID of a pod that no longer waits for a node. */
   readonly onGone: (uid: string) => void;
 }
@@ -83,7 +82,7 @@ function followPod(
  * Returns the profile to use for scheduling the pod. Null if the pod needs no node, belongs to another
  * scheduler, or still has scheduling gates.
  */
-export function profileFor(profiles: FollowedProfiles, pod: ObjectLike<Pod>): Profile | null {
+export function profileFor(profiles: FollowedProfiles, pod: PodObject): Profile | null {
   const isWaiting =
     !pod.spec?.nodeName &&
     pod.metadata.deletionTimestamp === undefined &&

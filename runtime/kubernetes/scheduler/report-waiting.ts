@@ -1,8 +1,8 @@
 /** Tells users why a pod has no node yet, with the pod's condition PodScheduled and an event. */
 
 import { type Clock, timeOf } from '../../base/clock.ts';
-import type { ApiObject, ObjectLike } from '../api/objects/object-bytes.ts';
-import type { Pod, PodCondition } from '../api/schemas/generated/types/api-core-v1.ts';
+import type { ApiObject, PodObject } from '../api/objects/object-bytes.ts';
+import type { PodCondition } from '../api/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import type { EventText, RecordEvent } from '../client/machinery/record-events.ts';
 import { refIn, resources } from '../client/object-ref.ts';
@@ -48,7 +48,7 @@ export function waitingReports(client: ApiClient, tell: RecordEvent, clock: Cloc
 }
 
 /** Returns null if the pod has this condition already. */
-function waitingCondition(pod: ObjectLike<Pod>, message: string, now: string): PodCondition | null {
+function waitingCondition(pod: PodObject, message: string, now: string): PodCondition | null {
   const { status } = pod;
   const before = status?.conditions?.find(({ type }) => type === 'PodScheduled');
   const observedGeneration = Number(pod.metadata.generation) || undefined;

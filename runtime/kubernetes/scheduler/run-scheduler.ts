@@ -5,8 +5,7 @@
 
 import { messageOf } from '../../base/message-of.ts';
 import type { SchedulerSettings } from '../../config/scheduler-schema.ts';
-import type { ApiObject, ObjectLike } from '../api/objects/object-bytes.ts';
-import type { Pod } from '../api/schemas/generated/types/api-core-v1.ts';
+import type { ApiObject, PodObject } from '../api/objects/object-bytes.ts';
 import { groups, type UserInfo } from '../api/user.ts';
 import type { ApiServer } from '../apiserver/http/api-server.ts';
 import { type ApiClient, apiClient } from '../client/api-client.ts';
@@ -52,7 +51,7 @@ export function runScheduler(
   const client = apiClient({ server, user: schedulerUser, userAgent: 'kube-scheduler' });
   const recorders = new Map<string, RecordEvent>();
   /** Events name the profile of the pod as their source. */
-  const recorderFor = (pod: ObjectLike<Pod>): RecordEvent => {
+  const recorderFor = (pod: PodObject): RecordEvent => {
     const component = pod.spec?.schedulerName ?? '';
     const recorder = recorders.get(component) ?? eventRecorder({ client, component, log, clock });
     recorders.set(component, recorder);
@@ -174,7 +173,7 @@ export function runScheduler(
       giveUp(pod);
     });
   };
-  const clearClaims = (key: string, pod: ObjectLike<Pod>): void => {
+  const clearClaims = (key: string, pod: PodObject): void => {
     queue.retry(key, null);
     loop.write(key, async () => {
       const wait = await writerGateOf(context).makeWay(pod);
@@ -182,7 +181,7 @@ export function runScheduler(
       else await reports.report(pod, wait, []);
     });
   };
-  const giveUp = (pod: ObjectLike<Pod>): void => {
+  const giveUp = (pod: PodObject): void => {
     const { uid = '' } = pod.metadata;
     // If the pod is no longer assumed, the informer has shown its node or its deletion meanwhile.
     if (!assumed.delete(uid)) return;
@@ -191,7 +190,7 @@ export function runScheduler(
     queue.retry(keyOf(pod), null);
   };
   const assign = async (
-    pod: ObjectLike<Pod>,
+    pod: PodObject,
     nodeName: string,
     notes: readonly EventText[],
     end: (result: AttemptResult) => void,

@@ -4,7 +4,6 @@
  */
 import { className, ingressResources } from '../../components/ingress-api/classes.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { isSet, stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ObjectMigration } from '../migration.ts';
 
 export const listAnnotation = 'trivet/served-before';
@@ -23,7 +22,7 @@ export const closeRoutes: ObjectMigration = {
 
 /** Returns the fingerprints on the addon's IngressClass. The class of 0.3.0 has no list. */
 export function exemptRoutesIn(own: ApiObject | null): 'all' | readonly string[] {
-  const isOfAddon = stringAt(own, 'metadata', 'labels', 'app.kubernetes.io/managed-by') === 'trivet';
-  if (isOfAddon && !isSet(own, 'metadata', 'annotations', listAnnotation)) return 'all';
-  return stringAt(own, 'metadata', 'annotations', listAnnotation).match(/\w+/g) ?? [];
+  const isOfAddon = own?.metadata.labels?.['app.kubernetes.io/managed-by'] === 'trivet';
+  if (isOfAddon && own.metadata.annotations?.[listAnnotation] === undefined) return 'all';
+  return (own?.metadata.annotations?.[listAnnotation] ?? '').match(/\w+/g) ?? [];
 }

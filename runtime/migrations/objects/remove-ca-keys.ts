@@ -10,7 +10,6 @@ import {
   readSecret,
 } from '../../components/certificates/tls-secret.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { objectAt } from '../../kubernetes/api/objects/read-path.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { splitBundle } from '../../peers/trust.ts';
 import type { ObjectMigration } from '../migration.ts';
@@ -30,9 +29,9 @@ export const removeCaKeys: ObjectMigration = {
 function withoutKey(secret: ApiObject): ApiObject {
   const { chain, key } = pairIn(secret);
   const annotations = {
-    ...objectAt(secret.metadata, 'annotations'),
+    ...secret.metadata.annotations,
     [exposedAnnotation]: keyIdOf(splitBundle(chain)[1] ?? ''),
   };
-  const marked = { ...secret, metadata: { ...secret.metadata, annotations } } as ApiObject;
+  const marked = { ...secret, metadata: { ...secret.metadata, annotations } };
   return filledSecret(marked, { chain: onlyCertificates(chain), key }, readSecret(secret).issuer);
 }

@@ -14,7 +14,6 @@ import { filtersOf, titleOf } from '../../components/ingress/routes/route.ts';
 import { className, isOwnIngress } from '../../components/ingress-api/classes.ts';
 import { parseSettings } from '../../config/cluster-settings.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { booleanAt, objectAt } from '../../kubernetes/api/objects/read-path.ts';
 import { keyOf } from '../../kubernetes/client/object-ref.ts';
 import type { Obstacle, StoredSite } from '../migration.ts';
 import { exemptRoutesIn, listAnnotation } from '../objects/close-routes.ts';
@@ -50,7 +49,8 @@ export const openRoutes: Obstacle = async (site) => {
 async function hasIngress({ config, get }: StoredSite): Promise<boolean> {
   const stored = await get(Buffer.from(settingsKeyOf('addons')).toString());
   const settings = parseSettings(Buffer.from(stored ?? []).toString(), 'addons');
-  return booleanAt(settings, 'addons.ingress', 'enabled') ?? config.addons.ingress?.enabled === true;
+  const ingress = settings?.['addons.ingress'] as { readonly enabled?: boolean } | undefined;
+  return ingress?.enabled ?? config.addons.ingress?.enabled === true;
 }
 
 function refusedPaths({ problems, routes }: RoutePlan): readonly Change[] {
@@ -163,7 +163,7 @@ async function readObjects(site: StoredSite): Promise<Objects> {
 }
 
 async function readAll<Type>(site: StoredSite, kind: string, folder: string): Promise<readonly Type[]> {
-  return (await site.objects(`/registry/${folder}/`)).map((one) => ({ ...objectAt(one), kind }) as Type);
+  return (await site.objects(`/registry/${folder}/`)).map((one) => ({ ...(one as object), kind }) as Type);
 }
 
 /** Secrets cannot be read, so each counts as valid: as a file of passwords, as a map of them, and as a CA. */

@@ -4,7 +4,11 @@
  */
 import { createHash } from 'node:crypto';
 import path from 'node:path';
-import { listAt, objectAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import type {
+  StatefulSet,
+  StatefulSetSpec,
+} from '../../kubernetes/api/schemas/generated/types/api-apps-v1.ts';
+import type { CronJob } from '../../kubernetes/api/schemas/generated/types/api-batch-v1.ts';
 import type { Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { namesIn } from '../../kubernetes/node/logs/log-files.ts';
 import type { Obstacle, StoredSite } from '../migration.ts';
@@ -47,16 +51,13 @@ export const uncheckedWorkloads: Obstacle = async (site) => {
 async function readWorkloads({ objects }: StoredSite): Promise<ReadonlyMap<string, Workload>> {
   const workloads = new Map<string, Workload>();
   for (const [folder, kind, ownerKind] of kinds)
-    for (const object of await objects(`/registry/${folder}/`)) {
-      const [namespace, name] = [
-        stringAt(object, 'metadata', 'namespace'),
-        stringAt(object, 'metadata', 'name'),
-      ];
-      const holder = kind === 'CronJob' ? objectAt(object, 'spec', 'jobTemplate') : object;
-      const { spec } = objectAt(holder, 'spec', 'template') as Pod;
-      // The first pod of a StatefulSet stands for all.
-      const claims = listAt(object, 'spec', 'volumeClaimTemplates').map((one) => {
-        const volume = stringAt(one, 'metadata', 'name');
+    for (const object of (await objects(`/registry/${folder}/`)) as readonly (StatefulSet | CronJob)[]) {
+      const { namespace = '', name = '' } = object.metadata ?? {};
+      const holder: Partial<Pick<StatefulSetSpec, 'template' | 'volumeClaimTemplates'>> | undefined =
+        object.spec && 'jobTemplate' in object.spec ? object.spec.jobTemplate.spec : object.spec;
+      const spec = holder?.template?.spec;
+      const claims = (holder?.volumeClaimTemplates ?? []).map((one) => {
+        const volume = one.metadata?.name ?? '';
         return { name: volume, persistentVolumeClaim: { claimName: `${volume}-${name}-0` } };
       });
       const volumes = [...(spec?.volumes ?? []), ...claims];

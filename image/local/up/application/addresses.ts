@@ -10,7 +10,6 @@ import {
   isWatched,
   ownerOf,
 } from '../../../../runtime/components/problems/application-problems.ts';
-import { listAt, stringAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import type {
   Pod,
   Service,
@@ -139,20 +138,19 @@ function ofPage(
 }
 
 function ofRoute(route: HttpRoute, gateways: readonly Gateway[]): readonly Entrance[] {
-  const [parent] = listAt(route, 'spec', 'parentRefs');
-  const namespace = stringAt(parent, 'namespace') || route.metadata.namespace;
+  const [parent] = route.spec?.parentRefs ?? [];
+  const namespace = parent?.namespace || route.metadata.namespace;
   const gateway = gateways.find(
-    ({ metadata }) => metadata.namespace === namespace && metadata.name === stringAt(parent, 'name'),
+    ({ metadata }) => metadata.namespace === namespace && metadata.name === (parent?.name ?? ''),
   );
   const listeners = (gateway?.spec?.listeners ?? []).filter(({ name }) =>
-    ['', name].includes(stringAt(parent, 'sectionName')),
+    ['', name].includes(parent?.sectionName ?? ''),
   );
   const listener = listeners.find(({ protocol }) => protocol === 'HTTPS') ?? listeners[0];
   const scheme = listener?.protocol === 'HTTPS' ? 'https' : 'http';
-  const host = stringAt(route, 'spec', 'hostnames', '0') || (listener?.hostname ?? '');
-  const path =
-    /^\/[\w./~-]*/.exec(stringAt(route, 'spec', 'rules', '0', 'matches', '0', 'path', 'value'))?.[0] ?? '/';
-  const assigned = listAt(gateway, 'status', 'addresses').map((one) => stringAt(one, 'value'));
+  const host = route.spec?.hostnames?.[0] || (listener?.hostname ?? '');
+  const path = /^\/[\w./~-]*/.exec(route.spec?.rules?.[0]?.matches?.[0]?.path?.value ?? '')?.[0] ?? '/';
+  const assigned = (gateway?.status?.addresses ?? []).map((one) => one.value);
   return [ofPage(nameOf('HTTPRoute', route), { scheme, host, path }, assigned)];
 }
 

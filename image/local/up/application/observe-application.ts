@@ -1,6 +1,8 @@
 /** Reads the application's state in the supervisor, and opens ports for its Ingresses and load balancers. */
 import path from 'node:path';
 import { within } from '../../../../runtime/base/within.ts';
+import { ingressResources } from '../../../../runtime/components/ingress-api/classes.ts';
+import { gatewayResources } from '../../../../runtime/components/ingress-api/gateway-api.ts';
 import {
   imageInventory,
   isAllApplied,
@@ -15,8 +17,9 @@ import {
 } from '../../../../runtime/components/manifests/manifest-list.ts';
 import { trialRef, verdictsIn } from '../../../../runtime/components/manifests/trial/verdicts.ts';
 import type { ApiObject } from '../../../../runtime/kubernetes/api/objects/object-bytes.ts';
-import { listAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
-import { type ClusterApi, openClusterApi } from '../cluster-api.ts';
+import type { Resource } from '../../../../runtime/kubernetes/client/object-ref.ts';
+import { resources } from '../../../../runtime/kubernetes/client/object-ref.ts';
+import { type ClusterApi, listAll, openClusterApi } from '../cluster-api.ts';
 import { type ClusterPlan, pathsOf } from '../cluster-plan.ts';
 import { anyPort } from '../forwarded-ports.ts';
 import type { ControlledCluster } from '../local-cluster.ts';
@@ -27,7 +30,6 @@ import { type ApplicationState, describeWorkloads } from './application-state.ts
 const answerMilliseconds = 10_000;
 /** Further ports need `--publish`. */
 const maxAutomaticPorts = 100;
-const gatewayApi = 'apis/gateway.networking.k8s.io/v1';
 
 /**
  * Returns a function that looks once. Its calls must not overlap.
@@ -67,9 +69,9 @@ export function observeApplication(
 }
 
 async function readObjects(plan: ClusterPlan, { read }: ClusterApi) {
-  const list = async (resource: string) => listAt(await read(`/${resource}`), 'items') as never[];
+  const list = <Type>(of: Resource<Type>, within = '') => listAll(read, { ...of, namespace: within });
   // The workloads are read afterwards, so that they are at least as new as the inventory.
-  const maps = await list(`api/v1/namespaces/${namespace}/configmaps`);
+  const maps = await list(resources.configMaps, namespace);
   const [
     deployments,
     statefulSets,
@@ -82,17 +84,17 @@ async function readObjects(plan: ClusterPlan, { read }: ClusterApi) {
     gateways,
     httpRoutes,
   ] = await Promise.all([
-    list('apis/apps/v1/deployments'),
-    list('apis/apps/v1/statefulsets'),
-    list('apis/apps/v1/daemonsets'),
-    list('apis/batch/v1/cronjobs'),
-    list('apis/batch/v1/jobs'),
-    list('api/v1/pods'),
-    list('api/v1/services'),
-    list('apis/networking.k8s.io/v1/ingresses'),
+    list(resources.deployments),
+    list(resources.statefulSets),
+    list(resources.daemonSets),
+    list(resources.cronJobs),
+    list(resources.jobs),
+    list(resources.pods),
+    list(resources.services),
+    list(ingressResources.ingresses),
     // Most clusters lack the definitions of these kinds.
-    list(`${gatewayApi}/gateways`).catch(() => []),
-    list(`${gatewayApi}/httproutes`).catch(() => []),
+    list(gatewayResources.gateways).catch(() => []),
+    list(gatewayResources.httpRoutes).catch(() => []),
   ]);
   const ofRelease = readRelease(plan, maps);
   return {

@@ -4,8 +4,8 @@ import { randomBytes } from '../../../base/host/random.ts';
 import { defineRecord } from '../../../base/records/record.ts';
 import { type Repository, repositorySchema } from '../../../cluster/backup/repository.ts';
 import { addonSettings } from '../../../config/addons/list.ts';
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ObjectLike } from '../../../kubernetes/api/objects/object-bytes.ts';
+import type { Secret } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { applyConfigMap, decodeFrom, entryFor } from '../../../kubernetes/client/object-records.ts';
 import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
 import { type BackupContext, requireQuorum } from '../site.ts';
@@ -59,8 +59,8 @@ export async function readBucketKey({ client }: BackupContext, name: string) {
   );
 }
 
-function fieldOf(secret: ApiObject | null, key: string): string {
-  return Buffer.from(stringAt(secret, 'data', key), 'base64')
+function fieldOf(secret: ObjectLike<Secret> | null, key: string): string {
+  return Buffer.from(secret?.data?.[key] ?? '', 'base64')
     .toString()
     .trim();
 }

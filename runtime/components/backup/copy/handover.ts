@@ -5,7 +5,6 @@ import { timeOf } from '../../../base/clock.ts';
 import { askHelper } from '../../../base/helper.ts';
 import { randomUUID } from '../../../base/host/random.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { isSet } from '../../../kubernetes/api/objects/read-path.ts';
 import { keyOf, resources } from '../../../kubernetes/client/object-ref.ts';
 import {
   cloneSourceOf,
@@ -30,7 +29,7 @@ export const maxFingerprintSeconds = 10;
 export async function finishCopy(site: BackupContext, { metadata }: ApiObject, signal: AbortSignal) {
   const { client, clock } = site;
   const target = await client.get(claimRefOf(metadata));
-  const isLive = target.metadata.uid === metadata.uid && !isSet(target.metadata, 'deletionTimestamp');
+  const isLive = target.metadata.uid === metadata.uid && target.metadata.deletionTimestamp === undefined;
   if (isLive && snapshotTimeOf(target) !== '') return;
   if (!isLive || !isBegun(target)) throw new Error(`The snapshot ${keyOf(target)} is gone.`);
   const source = await client.get(claimRefOf({ ...metadata, name: cloneSourceOf(target) }));
@@ -78,7 +77,7 @@ export async function giveUpCopy(
     });
   const { items } = await client.list({ ...resources.persistentVolumeClaims, namespace: '' });
   const copy = items.filter(isBegun).find(isOnFullDisk);
-  if (copy === undefined || isSet(copy.metadata, 'deletionTimestamp')) return;
+  if (copy === undefined || copy.metadata.deletionTimestamp !== undefined) return;
   const { uid = '', resourceVersion = '' } = copy.metadata;
   // The version keeps a copy that was finished meanwhile.
   await client.remove(claimRefOf(copy.metadata), { uid, resourceVersion });

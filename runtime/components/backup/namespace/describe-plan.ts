@@ -2,7 +2,6 @@
 
 import { type PlanItem, planCopies } from '../../../cluster/backup/restore-plan.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { keyOf } from '../../../kubernetes/client/object-ref.ts';
 import { restoreAnnotation } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
 import { writtenClaims } from '../../../kubernetes/controllers/writers/claim-use.ts';
@@ -103,7 +102,7 @@ export function describeClaim(
     return [
       { topic: 'claim', text: `${key} ${step.action === 'done' ? 'is' : 'is being'} restored already` },
     ];
-  const wanted = stringAt(step.saved, 'spec', 'storageClassName');
+  const wanted = step.saved.spec?.storageClassName ?? '';
   const losesClass = step.action === 'fill' && classFor(step.saved, classes) !== wanted;
   const text = `${key} gets the class local, because the site makes no volumes of "${wanted}"`;
   return [...planCopies([step.source], isChosen), ...(losesClass ? [{ topic: 'note', text } as const] : [])];

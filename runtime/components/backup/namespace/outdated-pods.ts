@@ -3,9 +3,9 @@
  * a pod could not use the restored database. Pure.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ApiObject, PodObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { controllerOf } from '../../../kubernetes/client/machinery/ownership.ts';
+import { hasEnded } from '../../../kubernetes/client/machinery/pod-state.ts';
 import type { Manifest } from '../../manifests/parse/parse-manifests.ts';
 import { referencesOf, titleOf } from '../../manifests/parse/references.ts';
 import type { ObjectStep } from './plan-objects.ts';
@@ -18,10 +18,10 @@ export interface OutdatedPod {
   readonly restarts: boolean;
 }
 
-export function findOutdatedPods(steps: readonly ObjectStep[], pods: readonly ApiObject[]): OutdatedPod[] {
+export function findOutdatedPods(steps: readonly ObjectStep[], pods: readonly PodObject[]): OutdatedPod[] {
   const changed = new Set(steps.filter(changesValues).map(({ body }) => titleOf(body as Manifest)));
   return pods
-    .filter((pod) => !['Succeeded', 'Failed'].includes(stringAt(pod, 'status', 'phase')))
+    .filter((pod) => !hasEnded(pod))
     .filter((pod) => referencesOf(pod as Manifest).some(({ title }) => changed.has(title)))
     .map((pod) => ({
       name: pod.metadata.name ?? '',
@@ -31,8 +31,7 @@ export function findOutdatedPods(steps: readonly ObjectStep[], pods: readonly Ap
 }
 
 function changesValues({ action, body, present }: ObjectStep): boolean {
-  const valuesOf = (object: ApiObject | null) =>
-    ['data', 'binaryData'].map((field) => objectAt(object, field));
+  const valuesOf = (object: ApiObject | null) => [object?.data ?? {}, object?.binaryData ?? {}];
   const hasValues = ['Secret', 'ConfigMap'].includes(kindOf(body));
   return action === 'replace' && hasValues && !isDeepStrictEqual(valuesOf(body), valuesOf(present));
 }

@@ -4,7 +4,6 @@
  */
 import type { PlanItem } from '../../../cluster/backup/restore-plan.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { sharedAnnotation } from '../../../kubernetes/apiserver/authorization/limited-callers.ts';
 import { readBinding } from '../../../kubernetes/apiserver/authorization/rbac-index.ts';
 import { isAccountToken, kindOf } from './saved-objects.ts';
@@ -42,7 +41,7 @@ export function widensNothing(saved: ApiObject, present: readonly ApiObject[]): 
       // Without policies, all traffic is allowed. Beside others, a policy can allow more.
       return all(policyKind).length === 0;
     case 'Secret':
-      return isMissing(stringAt(annotations, 'kubernetes.io/service-account.name'));
+      return isMissing(annotations?.['kubernetes.io/service-account.name'] ?? '');
     default:
       return true;
   }
@@ -50,11 +49,11 @@ export function widensNothing(saved: ApiObject, present: readonly ApiObject[]): 
 
 /** Returns the saved Namespace with the present one's labels and mark about access. */
 export function withPresentAccess(saved: ApiObject, present: ApiObject): ApiObject {
-  const merge = (field: string, isKept: (key: string) => boolean) =>
+  const merge = (field: 'labels' | 'annotations', isKept: (key: string) => boolean) =>
     Object.fromEntries([
-      ...Object.entries(objectAt(saved.metadata, field)).filter(([key]) => !isKept(key)),
-      ...Object.entries(objectAt(present.metadata, field)).filter(([key]) => isKept(key)),
-    ]) as Record<string, string>;
+      ...Object.entries(saved.metadata[field] ?? {}).filter(([key]) => !isKept(key)),
+      ...Object.entries(present.metadata[field] ?? {}).filter(([key]) => isKept(key)),
+    ]);
   const labels = merge('labels', (key) => accessLabel.test(key));
   const annotations = merge('annotations', (key) => key === sharedAnnotation);
   return { ...saved, metadata: { ...saved.metadata, labels, annotations } };

@@ -1,9 +1,7 @@
 /** Decides what the restore of a namespace does with each claim. Pure. */
-
 import type { Manifest, SavedVolume } from '../../../cluster/backup/manifest.ts';
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import type { ApiObject, ClaimObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { annotationOf } from '../../../kubernetes/api/objects/object-state.ts';
-import { objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { cloneSourceOf } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
 import { claimSpecOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
 import { localClass } from '../../../kubernetes/controllers/volumes/local-class.ts';
@@ -34,7 +32,10 @@ export interface ObservedClaims {
   readonly progress: Progress | null;
 }
 
-export type ClaimStep = { readonly saved: ApiObject; readonly present: ApiObject | null } & (
+export type ClaimStep = {
+  readonly saved: ClaimObject;
+  readonly present: ApiObject | null;
+} & (
   | {
       /**
        * `fill`: a new volume. `replace`: its present files go. `await` and `done`: an earlier run has begun.
@@ -79,20 +80,20 @@ function actionFor(present: ApiObject | null, observed: ObservedClaims) {
   return isRestored(present, progress) ? 'done' : 'replace';
 }
 
-function isBlank(claim: ApiObject, { orders }: ObservedClaims): boolean {
+function isBlank(claim: ClaimObject, { orders }: ObservedClaims): boolean {
   return restoreIdOf(claim).startsWith(blankPrefix) && !orders.has(restoreIdOf(claim));
 }
 
 /** Its pods may have written since, so a repeated command must not restore it again. */
-export function isRestored(claim: ApiObject, { volumes, overwritten }: Progress): boolean {
+export function isRestored(claim: ClaimObject, { volumes, overwritten }: Progress): boolean {
   const { name = '' } = claim.metadata;
   const before = volumes.find((one) => one.claim === name)?.volume;
   const isRebound = annotationOf(claim, reboundAnnotation) === 'restore' && volumeNameOf(claim) !== before;
   return restoreIdOf(claim) === '' && (isRebound || overwritten.includes(name));
 }
 
-export function volumeNameOf(claim: ApiObject | null): string {
-  return stringAt(claim, 'spec', 'volumeName');
+export function volumeNameOf(claim: ClaimObject | null): string {
+  return claim?.spec?.volumeName ?? '';
 }
 
 /** Returns the claim to create. No pod starts with it while it has the mark with this ID. */
@@ -107,13 +108,13 @@ export function newClaim(step: ClaimStep, classes: readonly ApiObject[], id: str
     return { ...plain, metadata: { ...plain.metadata, annotations }, spec: keepsSpec ? plain.spec : spec };
   }
   // Trivet's classes refuse a driver's source. A clone keeps its own, or its manifest would not apply again.
-  const { dataSource, dataSourceRef, ...bare } = objectAt(plain, 'spec');
-  const spec = cloneSourceOf(plain) === '' ? bare : plain.spec;
+  const { dataSource, dataSourceRef, ...bare } = claimSpecOf(plain);
+  const spec = cloneSourceOf(plain) === '' ? bare : claimSpecOf(plain);
   const size = sizeFor(requested, 'source' in step ? step.source : { bytes: 0 });
   const marks = { [restoreAnnotation]: `${blankPrefix}${id}` };
   return unboundClaim({ ...plain, spec }, id, marks, { storageClassName: classFor(plain, classes), size });
 }
 
-export function classFor(claim: ApiObject, classes: readonly ApiObject[]): string {
+export function classFor(claim: ClaimObject, classes: readonly ApiObject[]): string {
   return (findClass(classes, claimSpecOf(claim).storageClassName ?? '') ?? localClass).metadata.name ?? '';
 }

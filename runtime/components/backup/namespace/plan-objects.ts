@@ -1,8 +1,10 @@
 /** Decides what the restore of a namespace does with each object, except for claims. Pure. */
 
 import { isDeepStrictEqual } from 'node:util';
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { objectAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ApiObject, ObjectLike } from '../../../kubernetes/api/objects/object-bytes.ts';
+import type { DeploymentSpec } from '../../../kubernetes/api/schemas/generated/types/api-apps-v1.ts';
+import type { CronJobSpec } from '../../../kubernetes/api/schemas/generated/types/api-batch-v1.ts';
+import type { Secret } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { partOfLabel } from '../../manifest-labels.ts';
 import { compareKinds } from '../../manifests/apply-order.ts';
 import { isCreatedOnce } from '../../manifests/kept-fields.ts';
@@ -105,7 +107,7 @@ function planObject(saved: ApiObject, observed: ObservedObjects, access: AccessC
   if (kind === 'Pod' || (kind === 'Namespace' && isOwned)) return { ...step, action: 'keep' };
   const body =
     kind === 'Secret' && isOwned
-      ? { ...plainObject(present), data: { ...objectAt(present, 'data'), ...objectAt(plain, 'data') } }
+      ? { ...plainObject(present), data: { ...dataOf(present), ...dataOf(plain) } }
       : kind === 'Namespace' && !access.isRestored
         ? plainObject(withPresentAccess(plain, present))
         : plain;
@@ -125,6 +127,10 @@ function comparable(object: ApiObject): unknown {
   const plain = withoutList(plainObject(object));
   const compared = kindOf(object) === 'Service' ? withoutAddresses(plain, addressesOf(plain)) : plain;
   return isEmptySecret(compared) ? { ...compared, data: {} } : compared;
+}
+
+function dataOf({ data }: ObjectLike<Secret>) {
+  return data;
 }
 
 function isEmptySecret(object: ApiObject): boolean {
@@ -148,6 +154,9 @@ function withFreeAddresses(object: ApiObject, taken: readonly Address[]): ApiObj
 /** Whether the step gives a workload other pods than it has now. */
 export function changesPods({ action, body, present }: ObjectStep): boolean {
   if (stageOf(body) !== 2 || (action !== 'create' && action !== 'replace')) return false;
-  const podsOf = (object: unknown) => ['template', 'jobTemplate'].map((one) => objectAt(object, 'spec', one));
+  const podsOf = ({ spec }: ObjectLike<{ spec: Partial<DeploymentSpec & CronJobSpec> }>) => [
+    spec?.template ?? {},
+    spec?.jobTemplate ?? {},
+  ];
   return present === null || !isDeepStrictEqual(podsOf(body), podsOf(present));
 }

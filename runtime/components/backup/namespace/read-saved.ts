@@ -4,8 +4,8 @@ import { prefixEnd } from '../../../datastore/state-machine/model.ts';
 import { StateView } from '../../../datastore/state-machine/reading.ts';
 import { openForWriting } from '../../../datastore/state-machine/tables.ts';
 import { type ApiObject, decodeFromStore } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { isEncrypted, ValueCipher } from '../../../kubernetes/apiserver/storage/encryption/value-cipher.ts';
+import { claimSpecOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
 
 export interface SavedNamespace {
   /** The Namespace itself comes first. */
@@ -54,9 +54,9 @@ function readFrom(view: StateView, name: string, cipher: ValueCipher | null): Sa
     .map(({ key }) => Buffer.from(key).toString())
     .filter((path) => path.split('/').at(-2) === name && !path.startsWith(`${registry}claims/`))
     .flatMap(read)
-    .filter((object) => stringAt(object, 'metadata', 'namespace') === name);
+    .filter((object) => object.metadata?.namespace === name);
   const volumes = objects
     .filter(({ kind }) => kind === 'PersistentVolumeClaim')
-    .flatMap((claim) => read(`${registry}persistentvolumes/${stringAt(claim, 'spec', 'volumeName')}`));
+    .flatMap((claim) => read(`${registry}persistentvolumes/${claimSpecOf(claim).volumeName ?? ''}`));
   return { objects: [...own, ...objects], volumes, unreadable };
 }

@@ -6,7 +6,6 @@ import type { AdminResult } from '../../../admin/methods.ts';
 import { protocol } from '../../../base/protocol.ts';
 import { claimKey, objectName } from '../../../cluster/backup/manifest.ts';
 import { type PlanItem, planRunningReleases, withoutConsent } from '../../../cluster/backup/restore-plan.ts';
-import { isSet } from '../../../kubernetes/api/objects/read-path.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { readAppliedReleases } from '../../manifests/trial/applied-releases.ts';
 import { refusal } from '../claims.ts';
@@ -110,7 +109,7 @@ async function planRestore(
   resumed: Progress | null,
 ): Promise<NamespaceRestore> {
   const observed = await observeNamespace(site.client, namespace, saved.objects);
-  if (isSet(observed.present.get(`Namespace ${namespace}`), 'metadata', 'deletionTimestamp'))
+  if (observed.present.get(`Namespace ${namespace}`)?.metadata.deletionTimestamp !== undefined)
     throw refusal(`${namespace} is being deleted: try again when it is gone.`);
   const cluster = site.config().cluster.name;
   const isConfirmed = confirm === cluster;

@@ -1,9 +1,9 @@
 /** Decides which saved objects of a namespace can come back, and in which form. Pure. */
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { booleanAt, isSet, listAt, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ApiObject, ObjectLike, PodObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import type { Service } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import { hasEnded } from '../../../kubernetes/client/machinery/pod-state.ts';
 import { snapshotSetOf } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
 import { formatKey } from '../../manifests/object-key.ts';
-import { hasEnded } from '../volumes/plan-volumes.ts';
 
 /** These describe a moment that has passed. */
 const passingKinds = ['Event', 'Event.events.k8s.io', 'Lease.coordination.k8s.io'];
@@ -26,22 +26,25 @@ export function kindOf(object: ApiObject): string {
 /** Returns the objects that no controller of the site makes again by itself. */
 export function lastingObjects(saved: readonly ApiObject[]): readonly ApiObject[] {
   const selecting = saved
-    .filter((one) => kindOf(one) === 'Service' && Object.keys(objectAt(one, 'spec', 'selector')).length > 0)
+    .filter(
+      (one: ObjectLike<Service>) =>
+        kindOf(one) === 'Service' && Object.keys(one.spec?.selector ?? {}).length > 0,
+    )
     .map(({ metadata }) => metadata.name);
   return saved.filter((object) => {
     const { metadata } = object;
     const kind = kindOf(object);
-    const owners = listAt(metadata, 'ownerReferences');
+    const owners = metadata.ownerReferences ?? [];
     // A snapshot belongs to the site that has made it.
     if (snapshotSetOf(object) !== '') return false;
     // A pod may still have used a claim that was being deleted, so the backup has its files.
-    if (kind === 'PersistentVolumeClaim') return owners.every((one) => stringAt(one, 'kind') !== 'Pod');
+    if (kind === 'PersistentVolumeClaim') return owners.every((one) => one.kind !== 'Pod');
     if (kind === 'Namespace') return true;
-    if (passingKinds.includes(kind) || isSet(metadata, 'deletionTimestamp')) return false;
+    if (passingKinds.includes(kind) || metadata.deletionTimestamp !== undefined) return false;
     if (kind === 'ConfigMap' && metadata.name === 'kube-root-ca.crt') return false;
     if (kind === 'Endpoints' && selecting.includes(metadata.name)) return false;
     if (kind === 'Pod' && hasEnded(object)) return false;
-    return contentKinds.includes(kind) || !owners.some((one) => booleanAt(one, 'controller'));
+    return contentKinds.includes(kind) || !owners.some((one) => one.controller);
   });
 }
 
@@ -51,7 +54,7 @@ export function lastingObjects(saved: readonly ApiObject[]): readonly ApiObject[
  */
 export function plainObject({ status, metadata, ...content }: ApiObject): ApiObject {
   const { name, namespace, labels } = metadata;
-  const annotations = Object.entries(objectAt(metadata, 'annotations')).filter(
+  const annotations = Object.entries(metadata.annotations ?? {}).filter(
     ([key]) => !countedAnnotation.test(key),
   );
   const object = {
@@ -64,7 +67,8 @@ export function plainObject({ status, metadata, ...content }: ApiObject): ApiObj
     },
   } as ApiObject;
   if (kindOf(object) === 'Pod') {
-    const { nodeName, ephemeralContainers, ...spec } = objectAt(object, 'spec');
+    const pod: PodObject = object;
+    const { nodeName, ephemeralContainers, ...spec } = pod.spec ?? {};
     return { ...object, spec };
   }
   // The token names the UID of the old account. The controller writes a new one.

@@ -1,6 +1,6 @@
 /** A restored Service gets its cluster IP and node ports back, as far as they are free. Pure. */
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { listAt, numberAt, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ApiObject, ObjectLike } from '../../../kubernetes/api/objects/object-bytes.ts';
+import type { Service, ServiceSpec } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 
 export interface Address {
   /** As the API names it in a refusal. */
@@ -9,13 +9,13 @@ export interface Address {
   readonly text: string;
 }
 
-export function addressesOf(service: ApiObject): readonly Address[] {
-  const address = stringAt(service, 'spec', 'clusterIP');
+export function addressesOf(service: ObjectLike<Service>): readonly Address[] {
+  const address = service.spec?.clusterIP ?? '';
   const ports = [
-    ...listAt(service, 'spec', 'ports').map(
-      (port, index) => [`spec.ports[${index}].nodePort`, numberAt(port, 'nodePort')] as const,
+    ...(service.spec?.ports ?? []).map(
+      (port, index) => [`spec.ports[${index}].nodePort`, port.nodePort ?? 0] as const,
     ),
-    ['spec.healthCheckNodePort', numberAt(service, 'spec', 'healthCheckNodePort')] as const,
+    ['spec.healthCheckNodePort', service.spec?.healthCheckNodePort ?? 0] as const,
   ];
   return [
     ...(['', 'None'].includes(address) ? [] : [{ field: 'spec.clusterIPs', text: `cluster IP ${address}` }]),
@@ -24,14 +24,14 @@ export function addressesOf(service: ApiObject): readonly Address[] {
 }
 
 /** The API then chooses free ones, or keeps those of the present Service. */
-export function withoutAddresses(service: ApiObject, addresses: readonly Address[]): ApiObject {
+export function withoutAddresses(service: ObjectLike<Service>, addresses: readonly Address[]): ApiObject {
   const drops = (field: string) => addresses.some((one) => one.field === field);
-  const spec: Record<string, unknown> = { ...objectAt(service, 'spec') };
-  if (drops('spec.clusterIPs')) for (const field of ['clusterIP', 'clusterIPs']) delete spec[field];
+  const spec: ServiceSpec = { ...service.spec };
+  if (drops('spec.clusterIPs')) for (const field of ['clusterIP', 'clusterIPs'] as const) delete spec[field];
   if (drops('spec.healthCheckNodePort')) delete spec.healthCheckNodePort;
   if (spec.ports !== undefined)
-    spec.ports = listAt(spec, 'ports').map((port, index) => {
-      const { nodePort, ...others } = objectAt(port);
+    spec.ports = spec.ports.map((port, index) => {
+      const { nodePort, ...others } = port;
       return drops(`spec.ports[${index}].nodePort`) ? others : port;
     });
   return { ...service, spec };

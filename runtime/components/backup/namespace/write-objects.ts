@@ -1,7 +1,6 @@
 /** Writes the objects of a restored namespace through the API, with its validation and admission. */
 import { messageOf } from '../../../base/message-of.ts';
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { listAt, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ApiObject, ObjectLike } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { ApiError } from '../../../kubernetes/api/status.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import type { DiscoveredResource } from '../../../kubernetes/client/discover.ts';
@@ -53,8 +52,8 @@ export class ObjectWriter {
   async stop({ body }: ObjectStep): Promise<void> {
     if (!['Deployment.apps', 'StatefulSet.apps'].includes(kindOf(body))) return;
     await this.#attempt(body, async (ref) => {
-      const present = retainingClaims(await this.#client.get(ref));
-      await this.#client.update(ref, { ...present, spec: { ...objectAt(present, 'spec'), replicas: 0 } });
+      const present: ObjectLike<{ spec: object }> = retainingClaims(await this.#client.get(ref));
+      await this.#client.update(ref, { ...present, spec: { ...present.spec, replicas: 0 } });
     });
   }
 
@@ -67,12 +66,10 @@ export class ObjectWriter {
     await this.#attempt(saved, async (ref) => {
       const present = await this.#client.find(ref);
       if (present === null) return;
-      const known = listAt(present.metadata, 'ownerReferences');
+      const known = present.metadata.ownerReferences ?? [];
       const added = known.length > 0 ? [] : await this.#findOwners(saved);
-      const isOurs = listAt(present.metadata, 'managedFields').some(
-        (entry) => stringAt(entry, 'manager') === fieldManager,
-      );
-      const managedFields = listAt(saved.metadata, 'managedFields');
+      const isOurs = (present.metadata.managedFields ?? []).some((entry) => entry.manager === fieldManager);
+      const managedFields = saved.metadata.managedFields ?? [];
       const changes = [
         ...(added.length > 0 ? [{ ownerReferences: added }] : []),
         ...(isOurs && managedFields.length > 0 ? [{ managedFields }] : []),
@@ -83,9 +80,9 @@ export class ObjectWriter {
 
   async #findOwners({ metadata }: ApiObject): Promise<readonly object[]> {
     const owners = [];
-    for (const reference of listAt(metadata, 'ownerReferences').map((one) => objectAt(one))) {
-      const of = resourceOf(reference as ApiObject, this.#served);
-      const place = { namespace: metadata.namespace ?? '', name: stringAt(reference, 'name') };
+    for (const reference of metadata.ownerReferences ?? []) {
+      const of = resourceOf({ ...reference, metadata: {} }, this.#served);
+      const place = { namespace: metadata.namespace ?? '', name: reference.name };
       const owner = of && (await this.#client.find(refOf(of, place)));
       if (owner) owners.push({ ...reference, uid: owner.metadata.uid });
     }

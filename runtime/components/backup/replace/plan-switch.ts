@@ -1,14 +1,14 @@
 /** The objects of a replacement: the temporary claim, and the one write that switches the volumes. Pure. */
 
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import type { ApiObject, ClaimObject, VolumeObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { annotationOf } from '../../../kubernetes/api/objects/object-state.ts';
-import { isSet, objectAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { keyOf } from '../../../kubernetes/client/object-ref.ts';
 import {
   isHandover,
   leftoverMark,
   snapshotTimeAnnotation,
 } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
+import { selectedNodeAnnotation } from '../../../kubernetes/controllers/volumes/external-volumes.ts';
 import { bytesOf, claimSpecOf, volumeSpecOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
 import {
   dataAnnotation,
@@ -21,16 +21,15 @@ import {
   replacementAnnotation,
   replacesAnnotation,
 } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
-import { selectedNodeAnnotation } from '../claims.ts';
 import type { Replacement } from './replacement.ts';
 import { filledAnnotation, stagingRef } from './replacement.ts';
 
 export interface BoundClaim {
-  readonly claim: ApiObject;
-  readonly volume: ApiObject;
+  readonly claim: ClaimObject;
+  readonly volume: VolumeObject;
 }
 
-export function stagingClaim({ id, kind, items }: Replacement, index: number, claim: ApiObject): ApiObject {
+export function stagingClaim({ id, kind, items }: Replacement, index: number, claim: ClaimObject): ApiObject {
   const { storageClass, size, node, hasLimit, from } = items[index]!;
   const { namespace, name } = stagingRef(id, index);
   // A snapshot must be on nodes that the pods of its source can use.
@@ -54,7 +53,7 @@ export function stagingClaim({ id, kind, items }: Replacement, index: number, cl
 
 /** Returns why the new volume cannot take over yet; otherwise null. */
 export function whyNotReady(old: ApiObject | null, { claim, volume }: BoundClaim): string | null {
-  if (annotationOf(claim, filledAnnotation) === '' || isSet(volume.metadata, 'deletionTimestamp'))
+  if (annotationOf(claim, filledAnnotation) === '' || volume.metadata.deletionTimestamp !== undefined)
     return 'The new volume was changed by somebody else.';
   const current = (one: ApiObject | null) =>
     recordOf(one)?.copies.filter(({ state }) => state === 'current').length ?? 1;
@@ -109,13 +108,13 @@ export function planSwitch(
         volumeName: next.volume.metadata.name,
         resources: (hasGrown ? staged : spec).resources,
       },
-      status: { ...objectAt(claim, 'status'), phase: 'Bound', capacity },
+      status: { ...old.claim.status, phase: 'Bound', capacity },
     },
     { ...next.volume, spec: { ...volumeSpecOf(next.volume), ...kept } },
     {
       ...(isDisposable ? withAnnotations(old.volume, leftoverMark('unserved', id)) : old.volume),
       spec: { ...volumeSpecOf(old.volume), ...released },
-      status: { ...objectAt(old.volume, 'status'), phase: 'Released' },
+      status: { ...old.volume.status, phase: 'Released' },
     },
   ];
 }

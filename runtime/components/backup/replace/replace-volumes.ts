@@ -6,9 +6,8 @@ import { AdminRefusal } from '../../../admin/server.ts';
 import { pause } from '../../../base/clock.ts';
 import { claimKey } from '../../../cluster/backup/manifest.ts';
 import type { Repository } from '../../../cluster/backup/repository.ts';
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import type { ApiObject, ClaimObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { annotationOf } from '../../../kubernetes/api/objects/object-state.ts';
-import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { keyOf, resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform } from '../../../kubernetes/client/writes.ts';
 import {
@@ -114,14 +113,12 @@ async function untilDone(
 
 function notesOn({ claim, volume }: BoundClaim, now: ApiObject, isKept: boolean): readonly string[] {
   const isPinned = annotationOf(claim, 'pv.kubernetes.io/bound-by-controller') === '';
-  const changes = [
-    'storageClassName',
-    'resources.requests.storage',
-    ...(isPinned ? ['volumeName'] : []),
-  ].flatMap((field) => {
-    const [old, value] = [claim, now].map((one) => stringAt(one, 'spec', ...field.split('.')));
-    return old === value ? [] : `${field}: ${value}`;
-  });
+  const fieldsOf = ({ spec }: ClaimObject) => [
+    `storageClassName: ${spec?.storageClassName ?? ''}`,
+    `resources.requests.storage: ${spec?.resources?.requests?.storage ?? ''}`,
+    ...(isPinned ? [`volumeName: ${spec?.volumeName ?? ''}`] : []),
+  ];
+  const changes = fieldsOf(now).filter((field) => !fieldsOf(claim).includes(field));
   const fate = isKept || isRetained(volume) ? 'is retained until you delete it' : 'goes to the trash';
   return [
     `The earlier volume of ${keyOf(claim)}, ${volume.metadata.name}, ${fate}: see "trivet volumes".`,

@@ -1,9 +1,9 @@
 /** The steps of a replacement. Each can be repeated, and none before `switch` changes the old volume. */
 
 import { claimKey, type SavedVolume } from '../../../cluster/backup/manifest.ts';
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import type { ApiObject, ClaimObject, Typed } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { annotationOf } from '../../../kubernetes/api/objects/object-state.ts';
-import { isSet, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { PersistentVolumeClaim } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { keyOf, refIn, resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform, removalOf } from '../../../kubernetes/client/writes.ts';
 import { leftoverMark, overrunAnnotation } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
@@ -67,7 +67,7 @@ export const actions: Readonly<Record<Step | 'release', Action>> = {
 export async function readClaims(
   { client }: BackupContext,
   { id, kind, items, step }: Replacement,
-): Promise<readonly ApiObject[]> {
+): Promise<readonly Typed<PersistentVolumeClaim>[]> {
   const steps: readonly string[] = stepsOf[kind];
   const claims = [];
   for (const item of items) {
@@ -77,7 +77,7 @@ export async function readClaims(
       claim === null ||
       replacementIdOf(claim) !== id ||
       hasEscaped ||
-      isSet(claim.metadata, 'deletionTimestamp')
+      claim.metadata.deletionTimestamp !== undefined
     )
       throw new LastingError(cancelled);
     claims.push(claim);
@@ -93,7 +93,7 @@ async function provision(site: BackupContext, replacement: Replacement) {
       (await client.find(ref)) ??
       (await client.create(resources.persistentVolumeClaims, stagingClaim(replacement, index, claim)));
     const { node } = replacement.items[index]!;
-    if (stringAt(staging, 'status', 'phase') !== 'Bound')
+    if (staging.status?.phase !== 'Bound')
       throw new NotYetError(
         `The new volume was not created: "kubectl -n ${ref.namespace} get events" says why.`,
       );
@@ -169,11 +169,14 @@ async function stop(site: BackupContext, replacement: Replacement, signal: Abort
 
 async function switchVolumes(site: BackupContext, replacement: Replacement) {
   const { client, store } = site;
-  const bound = async (claim: ApiObject) => ({ claim, volume: await client.get(volumeRefOf(claim)) });
+  const bound = async (claim: ClaimObject) => ({
+    claim,
+    volume: await client.get(volumeRefOf(claim)),
+  });
   const objects = [];
   for (const [index, claim] of (await readClaims(site, replacement)).entries()) {
     const { oldVolume, storageClass: name } = replacement.items[index]!;
-    if (stringAt(claim, 'spec', 'volumeName') !== oldVolume) return {};
+    if ((claim.spec?.volumeName ?? '') !== oldVolume) return {};
     const old = isCopy(replacement) ? null : await bound(claim);
     const next = await bound(await client.get(stagingRef(replacement.id, index)));
     const reason = whyNotReady(old?.volume ?? null, next);
@@ -200,7 +203,7 @@ async function release(
     const isSwitched =
       claim !== null &&
       annotationOf(claim, reboundAnnotation) !== '' &&
-      stringAt(claim, 'spec', 'volumeName') !== item.oldVolume;
+      (claim.spec?.volumeName ?? '') !== item.oldVolume;
     isDone &&= isSwitched;
     if (claim !== null && [replacementIdOf(claim), restoreIdOf(claim)].includes(id)) {
       if (isSwitched) await removeMisplacedPods(site, claim);
@@ -222,14 +225,14 @@ async function release(
 }
 
 /** The scheduler may have placed a pod before it saw the claim's mark. */
-async function removeMisplacedPods(site: BackupContext, claim: ApiObject): Promise<void> {
+async function removeMisplacedPods(site: BackupContext, claim: ClaimObject): Promise<void> {
   const volume = await site.client.get(volumeRefOf(claim));
   for (const pod of await placedUsersOf(site, claim))
-    if (hasController(pod) && !isOn(volume, stringAt(pod, 'spec', 'nodeName')))
+    if (hasController(pod) && !isOn(volume, pod.spec?.nodeName ?? ''))
       await perform(site.client, removalOf(resources.pods, pod));
 }
 
-export function unmark({ client }: BackupContext, claim: ApiObject, id: string): Promise<void> {
+export function unmark({ client }: BackupContext, claim: ClaimObject, id: string): Promise<void> {
   const own = [replacementAnnotation, restoreAnnotation].filter((name) => annotationOf(claim, name) === id);
   const marks = Object.fromEntries(own.map((name) => [name, null]));
   return annotate(client, claimRefOf(claim.metadata), marks, claim);

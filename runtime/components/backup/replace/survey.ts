@@ -7,8 +7,7 @@ import { megabytes, objectName } from '../../../cluster/backup/manifest.ts';
 import type { Destination } from '../../../cluster/backup/methods.ts';
 import { type Repository, repositorySchema } from '../../../cluster/backup/repository.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { listAt, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
-import type { PodSpec } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import { hasCondition } from '../../../kubernetes/api/objects/object-state.ts';
 import type { StorageClass } from '../../../kubernetes/api/schemas/generated/types/api-storage-v1.ts';
 import { keyOf, refIn, resources } from '../../../kubernetes/client/object-ref.ts';
 import { fitOf } from '../../../kubernetes/controllers/daemon-sets/node-fit.ts';
@@ -19,7 +18,6 @@ import { whyRefused } from '../../storage/leader/plan-claim.ts';
 import { offerOf } from '../../storage/offer.ts';
 import { backupCalls } from '../calls.ts';
 import { claimRefOf, findVolumeOf, refusal, usersOf } from '../claims.ts';
-import { isReady } from '../restore/place-claim.ts';
 import { findClass, isReplicating } from '../restore/plan-size.ts';
 import type { BackupContext } from '../site.ts';
 import { transferRoot } from '../stores/transfers.ts';
@@ -36,7 +34,7 @@ export const destinationSchema = z
 
 export async function requireReadyNode({ client }: BackupContext, name: string): Promise<ApiObject> {
   const node = await client.find(refIn(resources.nodes, { name }));
-  if (node !== null && isReady(node)) return node;
+  if (node !== null && hasCondition(node, 'Ready')) return node;
   throw refusal(`no node "${name}" is ready: choose one from "kubectl get nodes" with --to-node.`);
 }
 
@@ -113,14 +111,12 @@ export async function findCompanions(
   const claims = [first];
   for (const moving of claims)
     for (const pod of await usersOf(site, moving)) {
-      const spec = { ...objectAt(pod, 'spec'), nodeName: '' } as unknown as PodSpec;
-      if (fitOf(spec, node) !== 'run' && stringAt(pod, 'spec', 'nodeName') !== name)
+      const spec = { containers: [], ...pod.spec, nodeName: '' };
+      if (fitOf(spec, node) !== 'run' && (pod.spec?.nodeName ?? '') !== name)
         throw refusal(
           `the pod ${keyOf(pod)} cannot run on ${name}: check its node selector, affinity and tolerations.`,
         );
-      for (const used of listAt(pod, 'spec', 'volumes').map((one) =>
-        stringAt(one, 'persistentVolumeClaim', 'claimName'),
-      )) {
+      for (const used of (pod.spec?.volumes ?? []).map((one) => one.persistentVolumeClaim?.claimName ?? '')) {
         if (used === '' || claims.some(({ metadata }) => metadata.name === used)) continue;
         const claim = await client.find(claimRefOf({ ...pod.metadata, name: used }));
         const volume = claim && (await findVolumeOf(client, claim));

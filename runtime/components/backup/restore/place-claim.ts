@@ -1,10 +1,11 @@
 import { crc32 } from 'node:zlib';
 import type { SavedVolume } from '../../../cluster/backup/manifest.ts';
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { listAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ApiObject, NodeObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { hasCondition } from '../../../kubernetes/api/objects/object-state.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { fitOf } from '../../../kubernetes/controllers/daemon-sets/node-fit.ts';
-import { annotate, claimRefOf, selectedNodeAnnotation, usersOf } from '../claims.ts';
+import { selectedNodeAnnotation } from '../../../kubernetes/controllers/volumes/external-volumes.ts';
+import { annotate, claimRefOf, usersOf } from '../claims.ts';
 import type { BackupContext } from '../site.ts';
 
 /** Returns whether the claim got a node. */
@@ -22,7 +23,7 @@ export async function placeIfUnused(
 
 /** Prefers the claim's old node. Claims from one node stay together, because one pod may need them all. */
 export function nodeForUnused(
-  nodes: readonly ApiObject[],
+  nodes: readonly NodeObject[],
   source: Pick<SavedVolume, 'node' | 'namespace'>,
 ): string | undefined {
   const ready = nodes.filter(isReady);
@@ -34,8 +35,6 @@ export function nodeForUnused(
   return names[crc32(source.node ?? source.namespace) % names.length];
 }
 
-export function isReady(node: ApiObject): boolean {
-  return listAt(node, 'status', 'conditions').some(
-    (one) => stringAt(one, 'type') === 'Ready' && stringAt(one, 'status') === 'True',
-  );
+export function isReady(node: NodeObject): boolean {
+  return hasCondition(node, 'Ready');
 }

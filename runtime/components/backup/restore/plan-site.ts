@@ -5,9 +5,14 @@
 
 import type { Manifest, SavedVolume } from '../../../cluster/backup/manifest.ts';
 import type { Repository } from '../../../cluster/backup/repository.ts';
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { isSet, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type {
+  ApiObject,
+  ClaimObject,
+  PodObject,
+  VolumeObject,
+} from '../../../kubernetes/api/objects/object-bytes.ts';
 import { isWitnessNode } from '../../../kubernetes/api/witness-node.ts';
+import { hasEnded } from '../../../kubernetes/client/machinery/pod-state.ts';
 import { snapshotSetOf } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
 import { driverOf } from '../../../kubernetes/controllers/volumes/external-volumes.ts';
 import { claimSpecOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
@@ -22,7 +27,7 @@ import {
 } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
 import { imageOrderObject } from '../images/image-order.ts';
 import { isStaging } from '../replace/replacement.ts';
-import { hasController, hasEnded, isManaged, isRetained } from '../volumes/plan-volumes.ts';
+import { hasController, isManaged, isRetained } from '../volumes/plan-volumes.ts';
 import { accessObject, orderObject } from './orders.ts';
 import { findClass, sizeFor } from './plan-size.ts';
 
@@ -35,19 +40,23 @@ export interface SiteRestore {
   readonly newUid: () => string;
 }
 
-export type StoredObjects = Readonly<
-  Record<'claims' | 'volumes' | 'pods' | 'nodes' | 'classes', readonly ApiObject[]>
->;
+export interface StoredObjects {
+  readonly claims: readonly ClaimObject[];
+  readonly volumes: readonly VolumeObject[];
+  readonly pods: readonly PodObject[];
+  readonly nodes: readonly ApiObject[];
+  readonly classes: readonly ApiObject[];
+}
 
 export function planSite({ claims, volumes, pods, nodes, classes }: StoredObjects, restore: SiteRestore) {
   const { manifest, repository, newUid } = restore;
-  const removed = nodes.filter(({ metadata }) => metadata.name !== restore.self);
+  const removed: ApiObject[] = nodes.filter(({ metadata }) => metadata.name !== restore.self);
   const written = manifest.images.map((source) => imageOrderObject({ ...repository, source }));
   const awaited = Math.min(restore.expectedNodes, nodes.filter((node) => !isWitnessNode(node)).length);
   const waiting = awaited > 1 ? { [awaitedNodesAnnotation]: String(awaited) } : {};
   for (const claim of claims) {
     const { namespace = '', name = '', uid } = claim.metadata;
-    const volume = volumes.find((one) => stringAt(one, 'spec', 'claimRef', 'uid') === uid && isManaged(one));
+    const volume = volumes.find((one) => (one.spec?.claimRef?.uid ?? '') === uid && isManaged(one));
     const source = manifest.volumes.find((one) => one.uid === uid);
     const isEmpty = volume && manifest.leftOut.some((one) => one.uid === uid && one.kind === 'empty');
     // Other claims keep their volumes, which are reported as lost unless their machine returns.
@@ -80,23 +89,24 @@ export function planSite({ claims, volumes, pods, nodes, classes }: StoredObject
     );
     if (repository.password !== '') written.push(accessObject(id, repository));
   }
-  for (const pod of pods.filter((one) => stringAt(one, 'spec', 'nodeName') !== '')) {
-    if (hasController(pod) || hasEnded(pod) || isSet(pod.metadata, 'deletionTimestamp')) removed.push(pod);
+  for (const pod of pods.filter((one) => one.spec?.nodeName)) {
+    if (hasController(pod) || hasEnded(pod) || pod.metadata.deletionTimestamp !== undefined)
+      removed.push(pod);
     else written.push(unscheduledPod(pod, newUid()));
   }
   return { removed, written };
 }
 
 /** Returns the changed volumes. The backup lacks their data, and the original cluster may still use them. */
-export function holdOutsideVolumes(volumes: readonly ApiObject[]): readonly ApiObject[] {
+export function holdOutsideVolumes(volumes: readonly VolumeObject[]): readonly ApiObject[] {
   return volumes
-    .filter((volume) => driverOf(volume) !== '' || isSet(volume, 'spec', 'nfs'))
+    .filter((volume) => driverOf(volume) !== '' || volume.spec?.nfs !== undefined)
     .map((volume) => ({
       ...withAnnotations(volume, {
         [heldAnnotation]: 'true',
         ...(!isRetained(volume) && { [retainedAnnotation]: 'true' }),
       }),
-      spec: { ...objectAt(volume, 'spec'), persistentVolumeReclaimPolicy: 'Retain' },
+      spec: { ...volume.spec, persistentVolumeReclaimPolicy: 'Retain' },
     }));
 }
 
@@ -104,12 +114,12 @@ export function holdOutsideVolumes(volumes: readonly ApiObject[]): readonly ApiO
  * With a new UID, the claim gets a volume of another name. So files that have survived are not overwritten.
  */
 export function unboundClaim(
-  claim: ApiObject,
+  claim: ClaimObject,
   uid: string,
   marks: object,
   { storageClassName, size }: Pick<SavedVolume, 'storageClassName' | 'size'>,
 ): ApiObject {
-  const kept = Object.entries(objectAt(claim.metadata, 'annotations')).filter(
+  const kept = Object.entries(claim.metadata.annotations ?? {}).filter(
     ([key]) =>
       !/^(pv\.kubernetes\.io\/|trivet\/(restore|replacement))|\/(selected-node|storage-provisioner)$/.test(
         key,
@@ -117,7 +127,7 @@ export function unboundClaim(
   );
   // A claim that was deleted while a pod used it has been saved, and must not vanish before it is filled.
   const { deletionTimestamp, deletionGracePeriodSeconds, ...metadata } = claim.metadata;
-  const { volumeName, selector, ...spec } = objectAt(claim, 'spec');
+  const { volumeName, selector, ...spec } = claim.spec ?? {};
   return {
     ...claim,
     metadata: {
@@ -130,8 +140,8 @@ export function unboundClaim(
   };
 }
 
-function unscheduledPod(pod: ApiObject, uid: string): ApiObject {
-  const { nodeName, ephemeralContainers, ...spec } = objectAt(pod, 'spec');
-  const status = { phase: 'Pending', qosClass: stringAt(pod, 'status', 'qosClass') };
+function unscheduledPod(pod: PodObject, uid: string): ApiObject {
+  const { nodeName, ephemeralContainers, ...spec } = pod.spec ?? {};
+  const status = { phase: 'Pending', qosClass: pod.status?.qosClass ?? '' };
   return { ...pod, metadata: { ...pod.metadata, uid }, spec, status };
 }

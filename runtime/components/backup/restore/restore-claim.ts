@@ -15,6 +15,7 @@ import { claimKey, describeSource, megabytes } from '../../../cluster/backup/man
 import type { RestoredClaim } from '../../../cluster/backup/methods.ts';
 import type { Repository } from '../../../cluster/backup/repository.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
+import { selectedNodeAnnotation } from '../../../kubernetes/controllers/volumes/external-volumes.ts';
 import { bytesOf, claimSpecOf, volumeSpecOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
 import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import {
@@ -22,7 +23,7 @@ import {
   restoreAnnotation,
   restoreIdOf,
 } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
-import { annotate, claimRefOf, refusal, requireRestartable, selectedNodeAnnotation } from '../claims.ts';
+import { annotate, claimRefOf, refusal, requireRestartable } from '../claims.ts';
 import { hasLimit } from '../replace/plan-room.ts';
 import type { BoundClaim } from '../replace/plan-switch.ts';
 import type { Caller } from '../replace/replace-volumes.ts';

@@ -6,12 +6,13 @@ import { prefixEnd } from '../../../datastore/state-machine/model.ts';
 import type { StateView } from '../../../datastore/state-machine/reading.ts';
 import type { KeyChange } from '../../../datastore/state-machine/renewal.ts';
 import type { Store } from '../../../datastore/store.ts';
+import type { ObjectLike } from '../../../kubernetes/api/objects/object-bytes.ts';
 import {
   type ApiObject,
   decodeFromStore,
   encodeForStore,
 } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { isSet } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ConfigMap } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { ValueCipher } from '../../../kubernetes/apiserver/storage/encryption/value-cipher.ts';
 import { keyOf } from '../../../kubernetes/client/object-ref.ts';
 import { orderPrefix } from './orders.ts';
@@ -26,7 +27,7 @@ export function recoveryChanges(view: StateView): readonly KeyChange[] {
   return view
     .items({ key: prefix, end: prefixEnd(prefix) })
     .map(({ value, modifyRevision }) => decodeFromStore(value, modifyRevision))
-    .filter((object) => isSet(object, 'data', 'order'))
+    .filter(({ data }: ObjectLike<ConfigMap>) => data?.order !== undefined)
     .flatMap((order) =>
       ['ConfigMap', 'Secret'].map((kind) => ({ key: storedKeyOf({ ...order, kind }), value: null })),
     );

@@ -7,7 +7,6 @@ import { pause } from '../../../base/clock.ts';
 import { timeoutSignal } from '../../../base/host/time.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { isSet } from '../../../kubernetes/api/objects/read-path.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform, removalOf } from '../../../kubernetes/client/writes.ts';
 import {
@@ -71,7 +70,7 @@ async function untilSettled(site: BackupContext, set: SnapshotSet, signal: Abort
 }
 
 function hasFiles(copy: ApiObject): boolean {
-  return (isBegun(copy) || snapshotTimeOf(copy) !== '') && !isSet(copy.metadata, 'deletionTimestamp');
+  return (isBegun(copy) || snapshotTimeOf(copy) !== '') && copy.metadata.deletionTimestamp === undefined;
 }
 
 export async function finishSnapshots(site: BackupContext, set: SnapshotSet, signal: AbortSignal) {

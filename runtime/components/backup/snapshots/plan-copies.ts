@@ -2,8 +2,7 @@
 
 import { randomUUID } from '../../../base/host/random.ts';
 import { hasDirectCopies } from '../../../base/previous-release.ts';
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { isSet, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ClaimObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { keyOf, splitKey } from '../../../kubernetes/client/object-ref.ts';
 import { isBegun, optOutAdvice } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
 import { claimSpecOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
@@ -21,7 +20,7 @@ import { isManaged, nodeOf } from '../volumes/plan-volumes.ts';
 export interface CopyWish {
   readonly source: BoundClaim;
   /** A claim in the same namespace. It need not exist yet. */
-  readonly target: ApiObject;
+  readonly target: ClaimObject;
   /** Default: the node that has the source. */
   readonly node?: string | undefined;
 }
@@ -83,7 +82,7 @@ export async function planCopies(site: BackupContext, wishes: readonly CopyWish[
       rooms,
     );
     if (typeof item === 'string') throw refusal(item);
-    const oldVolume = stringAt(target, 'spec', 'volumeName');
+    const oldVolume = target.spec?.volumeName ?? '';
     items.push({ ...item, oldVolume, from: source.claim.metadata.name ?? '' });
     bytes += content.bytes;
   }
@@ -97,7 +96,7 @@ function requireReadable({ members }: BackupContext, { claim, volume }: BoundCla
   const key = keyOf(claim);
   if (!isManaged(volume))
     throw refusal(`Trivet has not created the volume of ${key}: use the snapshots of its own storage.`);
-  if (isSet(claim.metadata, 'deletionTimestamp')) throw refusal(`${key} is being deleted.`);
+  if (claim.metadata.deletionTimestamp !== undefined) throw refusal(`${key} is being deleted.`);
   if (restoreIdOf(claim) !== '') throw refusal(`${key} is being restored: try again afterwards.`);
   if (isBegun(claim)) throw refusal(`${key} is a snapshot that is not finished yet.`);
   const node = nodeOf(volume, members.isOnline) ?? '';

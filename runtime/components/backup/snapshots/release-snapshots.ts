@@ -5,8 +5,7 @@
 
 import { randomUUID } from '../../../base/host/random.ts';
 import { timeoutSignal } from '../../../base/host/time.ts';
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { isSet, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ApiObject, PodObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { keyOf, resources, splitKey } from '../../../kubernetes/client/object-ref.ts';
 import { perform, removalOf } from '../../../kubernetes/client/writes.ts';
 import { snapshotTimeOf } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
@@ -98,10 +97,10 @@ async function readPairs(site: BackupContext, set: SnapshotSet): Promise<readonl
     if (copy && snapshotTimeOf(copy) === '') return `the snapshot of ${key} is not finished`;
     if (copy && claimSpecOf(copy).volumeName === claimSpecOf(claim).volumeName) continue;
     const saved =
-      copy && !isSet(copy.metadata, 'deletionTimestamp') ? await findVolumeOf(client, copy) : null;
+      copy && copy.metadata.deletionTimestamp === undefined ? await findVolumeOf(client, copy) : null;
     if (!copy || saved === null || !hasFiles(site, saved)) return `the snapshot of ${key} is gone`;
     const volume = claim && (await findVolumeOf(client, claim));
-    if (claim === null || volume === null || isSet(claim.metadata, 'deletionTimestamp'))
+    if (claim === null || volume === null || claim.metadata.deletionTimestamp !== undefined)
       return `the PVC ${key} is gone`;
     if (isRestoring(claim) || replacementIdOf(claim) || replacementIdOf(copy))
       return `the PVC ${key} or its snapshot is being moved or restored`;
@@ -115,14 +114,14 @@ async function readPairs(site: BackupContext, set: SnapshotSet): Promise<readonl
 function hasFiles({ members }: BackupContext, volume: ApiObject): boolean {
   const record = recordOf(volume);
   const isMember = (node: string) => members.known()?.some(({ name }) => name === node) ?? true;
-  if (isSet(volume.metadata, 'deletionTimestamp')) return false;
+  if (volume.metadata.deletionTimestamp !== undefined) return false;
   return record === null ? !isLost(volume) : usableCopies(record).some(({ node }) => isMember(node));
 }
 
 /** Manifests create their own pods again. */
-function isIrreplaceable(pod: ApiObject): boolean {
-  const isListed = stringAt(pod.metadata, 'labels', partOfLabel) !== '';
-  return !hasController(pod) && !isListed && !isSet(pod.metadata, 'deletionTimestamp');
+function isIrreplaceable(pod: PodObject): boolean {
+  const isListed = Boolean(pod.metadata.labels?.[partOfLabel]);
+  return !hasController(pod) && !isListed && pod.metadata.deletionTimestamp === undefined;
 }
 
 /** A pod on an offline node is not awaited, because it can write only to the volume that is given up. */
@@ -136,10 +135,10 @@ async function holdClaims(site: BackupContext, { claims }: SnapshotSet, inventor
     if (!isHeld)
       await annotate(client, claimRefOf(claim.metadata), { [restoreAnnotation]: holdOf(inventory) }, claim);
     const pods = await placedUsersOf(site, claim);
-    for (const pod of pods.filter((one) => !isSet(one.metadata, 'deletionTimestamp')))
+    for (const pod of pods.filter((one) => one.metadata.deletionTimestamp === undefined))
       await perform(client, removalOf(resources.pods, pod));
     // The scheduler may place a pod before it sees a new mark.
-    haveEnded &&= isHeld && !pods.some((pod) => members.isOnline(stringAt(pod, 'spec', 'nodeName')));
+    haveEnded &&= isHeld && !pods.some((pod) => members.isOnline(pod.spec?.nodeName ?? ''));
   }
   return haveEnded;
 }

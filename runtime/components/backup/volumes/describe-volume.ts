@@ -1,9 +1,8 @@
 /** Collects the facts about a claim that its restore needs. */
 
 import { askHelper } from '../../../base/helper.ts';
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import type { ApiObject, ClaimObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { annotationOf } from '../../../kubernetes/api/objects/object-state.ts';
-import { listAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { claimsOf } from '../../../kubernetes/controllers/volumes/plan-protection.ts';
 import { reboundAnnotation } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
@@ -21,7 +20,7 @@ export function directoryOf({ metadata: { namespace, name, uid = '' } }: ApiObje
   return readable.length > 253 ? uid : readable;
 }
 
-export async function describeClaim(site: BackupContext, claim: ApiObject) {
+export async function describeClaim(site: BackupContext, claim: ClaimObject) {
   const { namespace = '', name = '', uid = '', labels = {} } = claim.metadata;
   const volume = await site.client.get(volumeRefOf(claim));
   return {
@@ -30,9 +29,9 @@ export async function describeClaim(site: BackupContext, claim: ApiObject) {
     uid,
     labels,
     directory: directoryOf(claim),
-    storageClassName: stringAt(claim, 'spec', 'storageClassName'),
-    accessModes: listAt(claim, 'spec', 'accessModes').map(String),
-    size: stringAt(claim, 'spec', 'resources', 'requests', 'storage'),
+    storageClassName: claim.spec?.storageClassName ?? '',
+    accessModes: [...(claim.spec?.accessModes ?? [])],
+    size: claim.spec?.resources?.requests?.storage ?? '',
     writers: await readWritingImages(site.client, { namespace, name }),
     node: site.nodeName() ?? '',
     isRetained: isRetained(volume),
@@ -42,7 +41,7 @@ export async function describeClaim(site: BackupContext, claim: ApiObject) {
 }
 
 /** The mark stays, because the pod may not run during the next backup. */
-async function markPrivileged({ client }: BackupContext, claim: ApiObject): Promise<boolean> {
+async function markPrivileged({ client }: BackupContext, claim: ClaimObject): Promise<boolean> {
   const { namespace = '', name = '' } = claim.metadata;
   const { items } = await client.list({ ...resources.pods, namespace });
   const isPrivileged = items

@@ -1,9 +1,15 @@
 /** Decides which claims are backed up, on which node, and which ones together. Pure. */
 
 import type { Omission } from '../../../cluster/backup/manifest.ts';
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { listAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
-import type { PersistentVolume, Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import type {
+  ApiObject,
+  ClaimObject,
+  PodObject,
+  VolumeObject,
+} from '../../../kubernetes/api/objects/object-bytes.ts';
+import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import { controllerOf } from '../../../kubernetes/client/machinery/ownership.ts';
+import { hasEnded } from '../../../kubernetes/client/machinery/pod-state.ts';
 import { keyOf } from '../../../kubernetes/client/object-ref.ts';
 import { snapshotSetOf } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
 import { driverOf } from '../../../kubernetes/controllers/volumes/external-volumes.ts';
@@ -22,13 +28,13 @@ const skipAnnotation = 'trivet/backup';
 /** Claims that a pod uses together, such as a database and its log. They are copied at the same instant. */
 export interface VolumeGroup {
   readonly node: string;
-  readonly claims: readonly ApiObject[];
+  readonly claims: readonly ClaimObject[];
 }
 
 export interface ObservedVolumes {
-  readonly claims: readonly ApiObject[];
-  readonly volumes: readonly ApiObject[];
-  readonly pods: readonly ApiObject[];
+  readonly claims: readonly ClaimObject[];
+  readonly volumes: readonly VolumeObject[];
+  readonly pods: readonly PodObject[];
   readonly isOnline: (node: string) => boolean;
 }
 
@@ -44,7 +50,7 @@ export function planVolumes({ claims, volumes, pods, isOnline }: ObservedVolumes
   }
   leftOut.push(...volumes.filter((volume) => isKeptAlone(volume, claims)).map(omitVolume));
   for (const pod of pods) {
-    const node = stringAt(pod, 'spec', 'nodeName');
+    const node = pod.spec?.nodeName ?? '';
     const used = groups.filter(
       (group) => group.node === node && group.claims.some((claim) => uses(pod, claim)),
     );
@@ -63,7 +69,7 @@ export function planVolumes({ claims, volumes, pods, isOnline }: ObservedVolumes
   }));
   const notes = groups
     .flatMap((group) => group.claims)
-    .filter(({ metadata }) => !['', 'true'].includes(stringAt(metadata, 'annotations', skipAnnotation)))
+    .filter(({ metadata }) => !['', 'true'].includes(metadata.annotations?.[skipAnnotation] ?? ''))
     .map(
       (claim) =>
         `the annotation ${skipAnnotation} of ${keyOf(claim)} must be "true" or "false", and counts as "true"`,
@@ -71,53 +77,51 @@ export function planVolumes({ claims, volumes, pods, isOnline }: ObservedVolumes
   return { groups: timed.sort((a, b) => a.hookSeconds - b.hookSeconds), leftOut, notes };
 }
 
-function isKeptAlone(volume: ApiObject, claims: readonly ApiObject[]): boolean {
+function isKeptAlone(volume: VolumeObject, claims: readonly ClaimObject[]): boolean {
   const hasClaim = claims.some((claim) => isVolumeOf(claim, volume));
   return isManaged(volume) && isRetained(volume) && !hasClaim;
 }
 
-export function isRetained(volume: ApiObject | null | undefined): boolean {
-  return stringAt(volume, 'spec', 'persistentVolumeReclaimPolicy') === 'Retain';
+export function isRetained(volume: VolumeObject | null | undefined): boolean {
+  return volume?.spec?.persistentVolumeReclaimPolicy === 'Retain';
 }
 
-function omitVolume(volume: ApiObject): Omission {
+function omitVolume(volume: VolumeObject): Omission {
   const reason = 'this retained volume has no PVC: bind one to it, so that it is saved';
   return { ...omit(volume, 'foreign', reason), namespace: 'persistentvolume' };
 }
 
-function whyLeftOut(claim: ApiObject, volume: ApiObject | undefined): [Omission['kind'], string] | null {
-  const choice = stringAt(claim.metadata, 'annotations', skipAnnotation);
+function whyLeftOut(claim: ClaimObject, volume: VolumeObject | undefined): [Omission['kind'], string] | null {
+  const choice = claim.metadata.annotations?.[skipAnnotation] ?? '';
   const driver = driverOf(volume ?? null);
   if (driver !== '')
     return ['foreign', `the CSI driver ${driver} keeps its data: back it up on that storage`];
   if (volume !== undefined && !isManaged(volume)) return ['foreign', 'Trivet has not created its volume'];
   if (choice === 'false' && snapshotSetOf(claim) !== '') return ['empty', 'it is a snapshot'];
   if (choice === 'false') return ['empty', `it has the annotation ${skipAnnotation}: "false"`];
-  if (listAt(claim.metadata, 'ownerReferences').some((owner) => stringAt(owner, 'kind') === 'Pod'))
+  if (claim.metadata.ownerReferences?.some((owner) => owner.kind === 'Pod'))
     return ['empty', 'it ends with its pod'];
   if (restoreIdOf(claim) !== '')
     return ['failed', isSwitching(claim) ? 'it is getting a new volume' : 'it is being restored'];
-  if (stringAt(claim, 'status', 'phase') === 'Lost')
-    return ['failed', 'its data is lost: restore the PVC, or delete it'];
+  if (claim.status?.phase === 'Lost') return ['failed', 'its data is lost: restore the PVC, or delete it'];
   return volume === undefined ? ['empty', 'it has no volume yet'] : null;
 }
 
-export function omit(claim: ApiObject, kind: Omission['kind'], reason: string): Omission {
+export function omit(claim: ClaimObject, kind: Omission['kind'], reason: string): Omission {
   const { namespace = '', name = '', uid = '' } = claim.metadata;
   return { namespace, name, uid, kind, reason, ...(snapshotSetOf(claim) !== '' && { isSnapshot: true }) };
 }
 
 /** Whether the volume is of the class `local` or `replicated`. */
-export function isManaged(volume: ApiObject): boolean {
+export function isManaged(volume: VolumeObject): boolean {
   return (
-    recordOf(volume) !== null ||
-    stringAt(volume.metadata, 'annotations', provisionerAnnotation) === localProvisioner
+    recordOf(volume) !== null || volume.metadata.annotations?.[provisionerAnnotation] === localProvisioner
   );
 }
 
 /** Returns the node that can open the volume. */
-export function nodeOf(volume: ApiObject, isOnline: (node: string) => boolean): string | undefined {
-  const terms = (volume as PersistentVolume).spec?.nodeAffinity?.required?.nodeSelectorTerms ?? [];
+export function nodeOf(volume: VolumeObject, isOnline: (node: string) => boolean): string | undefined {
+  const terms = volume.spec?.nodeAffinity?.required?.nodeSelectorTerms ?? [];
   const nodes = terms.flatMap(({ matchExpressions = [], matchFields = [] }) =>
     [...matchExpressions, ...matchFields].flatMap(({ values = [] }) => values),
   );
@@ -125,16 +129,10 @@ export function nodeOf(volume: ApiObject, isOnline: (node: string) => boolean): 
 }
 
 /** Whether a pod has the claim, and has not ended. */
-export function uses(pod: ApiObject, { metadata: { namespace, name = '' } }: ApiObject): boolean {
+export function uses(pod: PodObject, { metadata: { namespace, name = '' } }: ApiObject): boolean {
   return pod.metadata.namespace === namespace && !hasEnded(pod) && claimsOf(pod).includes(name);
 }
 
-export function hasEnded(pod: ApiObject): boolean {
-  return ['Succeeded', 'Failed'].includes(stringAt(pod, 'status', 'phase'));
-}
-
-export function hasController(pod: ApiObject): boolean {
-  return listAt(pod.metadata, 'ownerReferences').some(
-    (owner) => (owner as { controller?: boolean }).controller,
-  );
+export function hasController(pod: PodObject): boolean {
+  return controllerOf(pod) !== null;
 }

@@ -6,7 +6,6 @@ import { messageOf } from '../../../base/message-of.ts';
 import { joinManifests, type Manifest } from '../../../cluster/backup/manifest.ts';
 import type { Repository } from '../../../cluster/backup/repository.ts';
 import { addonSettings } from '../../../config/addons/list.ts';
-import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { keyOf, resources } from '../../../kubernetes/client/object-ref.ts';
 import { readAppliedReleases } from '../../manifests/trial/applied-releases.ts';
 import type { SaveJob } from '../calls.ts';
@@ -84,7 +83,7 @@ async function noteMissingClasses(
   const { items } = await client.list({ ...resources.storageClasses, namespace: '' });
   return groups
     .flatMap(({ claims }) => claims)
-    .filter((claim) => findClass(items, stringAt(claim, 'spec', 'storageClassName')) === null)
+    .filter((claim) => findClass(items, claim.spec?.storageClassName ?? '') === null)
     .map(
       (claim) =>
         `the StorageClass of ${keyOf(claim)} makes no volumes now, so a site’s restore gives it the class local`,

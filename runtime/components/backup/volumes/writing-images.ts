@@ -1,14 +1,23 @@
 /** Names the images that write to a claim, in workloads that kubectl or Helm has installed. */
 import type { WritingImage } from '../../../cluster/backup/manifest.ts';
-import { listAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type {
+  DaemonSet,
+  Deployment,
+  StatefulSet,
+} from '../../../kubernetes/api/schemas/generated/types/api-apps-v1.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
-import { keyOf, type ResourceName, resources } from '../../../kubernetes/client/object-ref.ts';
+import type { Resource } from '../../../kubernetes/client/object-ref.ts';
+import { keyOf, resources } from '../../../kubernetes/client/object-ref.ts';
 import { claimsOf } from '../../../kubernetes/controllers/volumes/plan-protection.ts';
-import { podSpecOf, usedClaims } from '../../../kubernetes/controllers/writers/claim-use.ts';
+import { usedClaims } from '../../../kubernetes/controllers/writers/claim-use.ts';
 import { partOfLabel } from '../../manifest-labels.ts';
 import { claimsIn } from '../../manifests/claims/listed-claims.ts';
 
-const kinds: readonly ResourceName[] = [resources.deployments, resources.statefulSets, resources.daemonSets];
+const kinds: readonly Resource<Deployment | StatefulSet | DaemonSet>[] = [
+  resources.deployments,
+  resources.statefulSets,
+  resources.daemonSets,
+];
 
 /** A workload without replicas counts too, because it may be stopped for a restore. */
 export async function readWritingImages(
@@ -20,7 +29,7 @@ export async function readWritingImages(
   const images = lists
     .flatMap(({ items }) => items)
     .filter((one) => !one.metadata.labels?.[partOfLabel] && claimsIn([one], usedClaims)(keyOf({ metadata })))
-    .flatMap((one) => listAt(podSpecOf(one), 'containers').map((container) => stringAt(container, 'image')));
+    .flatMap((one) => (one.spec?.template.spec?.containers ?? []).map((container) => container.image ?? ''));
   if (images.length === 0) return [];
   const { items: pods } = await client.list({ ...resources.pods, namespace });
   const digests = new Map(

@@ -1,7 +1,7 @@
 /** Describes the pods and events of one application. Pure. */
-import { listAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { sumInNanos } from '../../../kubernetes/api/quantities.ts';
 import type { Event, Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import type { PodMetrics } from '../../../kubernetes/api/schemas/generated/types/metrics-v1beta1.ts';
 import { isReady } from '../../problems/application-problems.ts';
 import type { State } from '../../site-copy/state.ts';
 import type { ApplicationDetails, EventView, PodView, Usage } from '../views.ts';
@@ -14,9 +14,9 @@ const maxMessageCharacters = 1_000;
 export function describeDetails(
   application: Application,
   events: readonly Event[] | null,
-  metrics: readonly unknown[],
+  metrics: readonly PodMetrics[],
 ): ApplicationDetails {
-  const usages = new Map(metrics.map((item) => [stringAt(item, 'metadata', 'name'), usageOf(item)]));
+  const usages = new Map(metrics.map((item) => [item.metadata?.name ?? '', usageOf(item)]));
   return {
     labels: application.labels,
     pods: application.pods.map((pod) => describePod(pod, usages.get(pod.metadata.name ?? '') ?? null)),
@@ -24,9 +24,9 @@ export function describeDetails(
   };
 }
 
-function usageOf(item: unknown): Usage {
+function usageOf(item: PodMetrics): Usage {
   const sum = (name: string) =>
-    Number(sumInNanos(listAt(item, 'containers').map((one) => stringAt(one, 'usage', name) || '0'))) / 1e9;
+    Number(sumInNanos((item.containers ?? []).map((one) => one.usage?.[name] || '0'))) / 1e9;
   return { cores: sum('cpu'), memoryBytes: sum('memory') };
 }
 

@@ -1,5 +1,4 @@
 /** Makes the graphs, from the machines' own last hour or from the addon `monitoring`. */
-import { listAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { ApiError } from '../../../kubernetes/api/status.ts';
 import type { Graph, Series } from '../views.ts';
 import type { Application } from './applications.ts';
@@ -80,10 +79,10 @@ async function queryGraphs(source: Source, all: readonly Definition[], hours: nu
         'ServiceUnavailable',
         'The addon monitoring does not answer, so there is no history now.',
       );
-    const series = listAt(answer, 'data', 'result').map((one) => ({
-      name: stringAt(one, 'metric', 'instance') || 'All pods',
-      points: listAt(one, 'values')
-        .map((point) => listAt(point).map(Number) as [number, number])
+    const series = (answer.data?.result ?? []).map((one) => ({
+      name: one.metric?.instance || 'All pods',
+      points: (one.values ?? [])
+        .map((point) => point.map(Number) as [number, number])
         .filter(([, value]) => Number.isFinite(value)),
     }));
     return { title, unit, stepSeconds, series };

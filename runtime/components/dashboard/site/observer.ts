@@ -2,8 +2,11 @@
 import type { ClusterStatus } from '../../../admin/protocol.ts';
 import { within } from '../../../base/within.ts';
 import type { Typed } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { listAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { Event } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import type {
+  PodMetrics,
+  PodMetricsList,
+} from '../../../kubernetes/api/schemas/generated/types/metrics-v1beta1.ts';
 import { ApiError } from '../../../kubernetes/api/status.ts';
 import type { UserInfo } from '../../../kubernetes/api/user.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
@@ -15,7 +18,7 @@ import { serveRollout } from '../../rollout/requests.ts';
 import { readText } from '../../site-copy/read-text.ts';
 import { podMetrics, Rights, readSiteCopy, type SiteCopy } from '../../site-copy/rights.ts';
 import { readObjects, readPublishedAddress, type StoredObjects } from '../../site-copy/stored-objects.ts';
-import { usedBytesIn } from '../../volumes/describe-volumes.ts';
+import { usedBytesIn, type VolumeSummary } from '../../volumes/describe-volumes.ts';
 import type { ApplicationName, Load } from '../views.ts';
 import type { LoadHistory, LoadSample } from './load-history.ts';
 import { Readings } from './readings.ts';
@@ -36,6 +39,13 @@ export interface Reports {
   readonly hasQuorum: boolean;
   /** The cluster is one of `trivet up` or `trivet boot`, whose own addresses the user does not reach. */
   readonly isLocal?: boolean;
+}
+
+/** The answer to a range query in the HTTP API of Prometheus. */
+interface RangeAnswer {
+  readonly data?: {
+    readonly result?: readonly { metric?: { instance?: string }; values?: readonly [number, string][] }[];
+  };
 }
 
 const ofThisNode = { freshSeconds: 1, waitSeconds: 6 };
@@ -82,9 +92,9 @@ export class Observer {
       return { own: { ...own, leader: null }, others: [], hasQuorum: false, isLocal };
     const names = onlineNames(own).filter((name) => name !== own.self.name);
     const pages = await this.#readings.get('others', ofOthers, () =>
-      this.#askNodes(names, 'dashboard/status'),
+      this.#askNodes<NodeReport>(names, 'dashboard/status'),
     );
-    const others = names.flatMap((name) => (pages?.get(name) as NodeReport | null) ?? []);
+    const others = names.flatMap((name) => pages?.get(name) ?? []);
     return { own, others, hasQuorum: true, isLocal };
   }
 
@@ -92,16 +102,21 @@ export class Observer {
   async histories(): Promise<ReadonlyMap<string, readonly LoadSample[]>> {
     const { own, others } = await this.reports();
     const names = others.map(({ self }) => self.name);
-    const pages = await this.#readings.get('history', slow, () => this.#askNodes(names, 'dashboard/history'));
+    const pages = await this.#readings.get('history', slow, () =>
+      this.#askNodes<readonly LoadSample[]>(names, 'dashboard/history'),
+    );
     const samplesOf = (name: string) =>
-      name === own.self.name ? this.#load.samples() : (listAt(pages?.get(name)) as readonly LoadSample[]);
+      name === own.self.name ? this.#load.samples() : (pages?.get(name) ?? []);
     return new Map(own.nodes.map(({ name }) => [name, samplesOf(name)]));
   }
 
   /** The used bytes of all mounted claims. */
   volumeUse(): Promise<ReadonlyMap<string, number> | null> {
     return this.#readings.get('volumes', slow, async () => {
-      const pages = await this.#askNodes(onlineNames((await this.reports()).own), 'stats/summary');
+      const pages = await this.#askNodes<VolumeSummary>(
+        onlineNames((await this.reports()).own),
+        'stats/summary',
+      );
       return usedBytesIn([...pages.values()]);
     });
   }
@@ -113,12 +128,12 @@ export class Observer {
     return [...((await this.#readings.get(below, ofOthers, read))?.values() ?? [])] as Typed<Event>[];
   }
 
-  async podMetrics(namespace: string): Promise<readonly unknown[]> {
+  async podMetrics(namespace: string): Promise<readonly PodMetrics[]> {
     const path = pathOf(podMetrics, { namespace });
-    return listAt(
-      await this.#readings.get(path, { ...slow, waitSeconds: 1 }, () => this.#ask(path)),
-      'items',
+    const list = await this.#readings.get(path, { ...slow, waitSeconds: 1 }, () =>
+      this.#ask<PodMetricsList>(path),
     );
+    return list?.items ?? [];
   }
 
   addons() {
@@ -134,13 +149,13 @@ export class Observer {
   }
 
   /** Asks the addon `monitoring`. Resolves with null if it does not answer. */
-  queryRange(query: string, seconds: number, step: number): Promise<unknown> {
+  queryRange(query: string, seconds: number, step: number): Promise<RangeAnswer | null> {
     const end = Math.floor(this.#context.clock.wallNow() / 1000);
     // With its cache, VictoriaMetrics rounds the end down to a whole step, and so leaves out the newest
     // values.
     const range = { query, start: String(end - seconds), end: String(end), step: String(step), nocache: '1' };
     return this.#readings.get(`${seconds} ${query}`, slow, () =>
-      this.#ask(`${queryPath}/api/v1/query_range`, range),
+      this.#ask<RangeAnswer>(`${queryPath}/api/v1/query_range`, range),
     );
   }
 
@@ -148,15 +163,15 @@ export class Observer {
     return this.#context.serving.obstacle === null;
   }
 
-  async #askNodes(names: readonly string[], page: string): Promise<ReadonlyMap<string, unknown>> {
+  async #askNodes<Page>(names: readonly string[], page: string): Promise<ReadonlyMap<string, Page | null>> {
     const answers = await Promise.all(
-      names.map((name) => this.#ask(`/api/v1/nodes/${encodeURIComponent(name)}/proxy/${page}`)),
+      names.map((name) => this.#ask<Page>(`/api/v1/nodes/${encodeURIComponent(name)}/proxy/${page}`)),
     );
-    return new Map(names.map((name, index) => [name, answers[index]]));
+    return new Map(names.map((name, index) => [name, answers[index] ?? null]));
   }
 
   /** Resolves with null if the API does not answer. */
-  async #ask(path: string, query: Readonly<Record<string, string>> = {}): Promise<unknown> {
+  async #ask<Page>(path: string, query: Readonly<Record<string, string>> = {}): Promise<Page | null> {
     if (!this.#isServing) return null;
     return await readText((request) => this.#context.server.handleAs(masterUser, request), path, query)
       .then(JSON.parse)

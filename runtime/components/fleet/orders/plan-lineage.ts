@@ -4,7 +4,8 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ObjectLike } from '../../../kubernetes/api/objects/object-bytes.ts';
+import type { ConfigMap } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { stringifyJson } from '../../../kubernetes/api/schemas/json-text.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { fleetInventory, inventoryRef } from '../../manifests/inventory.ts';
@@ -45,7 +46,7 @@ export async function planLineage(
  * under it. Otherwise, they would run again.
  */
 export async function readLineage(client: ApiClient, { revision, lineage }: Accepted): Promise<Lineage> {
-  const inventory = await client.find(inventoryRef(fleetInventory));
-  const ranUnder = stringAt(inventory, 'data', 'runOrigin') || stringAt(inventory, 'data', 'origin');
+  const inventory: ObjectLike<ConfigMap> | null = await client.find(inventoryRef(fleetInventory));
+  const ranUnder = inventory?.data?.runOrigin || (inventory?.data?.origin ?? '');
   return lineage && ranUnder !== originOf(revision) ? lineage : { release: revision, runs: revision };
 }

@@ -6,7 +6,8 @@ import { protocolOf } from '../../../base/previous-release.ts';
 import { redactProblem } from '../../../base/problems/problem.ts';
 import { oldestProtocol, protocol } from '../../../base/protocol.ts';
 import { addonSettings } from '../../../config/addons/list.ts';
-import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ObjectLike } from '../../../kubernetes/api/objects/object-bytes.ts';
+import type { ConfigMap } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { readRecord as readBackupRecord } from '../../backup/addon/own-objects.ts';
@@ -163,8 +164,8 @@ async function readManifests(client: ApiClient) {
   const sources = (await reportedSources(client)).map((name) => [name, inventoryOf(name)] as const);
   const all = [['image', imageInventory], ['fleet', fleetInventory], ...sources] as const;
   const reads = all.map(async ([name, inventory]) => {
-    const found = await client.find(inventoryRef(inventory));
-    return found ? [{ name, origin: stringAt(found, 'data', 'origin'), isApplied: isAllApplied(found) }] : [];
+    const found: ObjectLike<ConfigMap> | null = await client.find(inventoryRef(inventory));
+    return found ? [{ name, origin: found.data?.origin ?? '', isApplied: isAllApplied(found) }] : [];
   });
   const trials = all.map(([, inventory]) => client.find(trialRef(inventory)));
   const [lists, found] = await Promise.all([Promise.all(reads), Promise.all(trials)]);

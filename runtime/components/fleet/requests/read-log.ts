@@ -1,6 +1,6 @@
 /** Answers `trivet fleet logs`. */
-import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import { errorOfStatus } from '../../../kubernetes/client/answers.ts';
 import { pathOf, resources } from '../../../kubernetes/client/object-ref.ts';
 import { readPage } from '../../manifests/trial/read-page.ts';
 import { containersOf } from '../../manifests/trial/workloads.ts';
@@ -33,7 +33,7 @@ export async function readLog(api: Api, parameters: Parameters): Promise<Shown> 
       maxAnswerCharacters,
     );
     if (code !== 200)
-      throw new Error(text.startsWith('{') ? stringAt(JSON.parse(text), 'message') : text.trim());
+      throw new Error(text.startsWith('{') ? errorOfStatus(JSON.parse(text)).message : text.trim());
     const fits = Buffer.byteLength(text) < maxAnswerCharacters;
     if (fits)
       return { output: text, text: tail < wanted ? `${source} Only the last ${tail} lines fit.` : source };

@@ -1,7 +1,9 @@
 /** Answers `trivet fleet restart` in the way of `kubectl rollout restart`. */
 
-import { objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
-import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import type {
+  DeploymentSpec,
+  StatefulSetSpec,
+} from '../../../kubernetes/api/schemas/generated/types/api-apps-v1.ts';
 import type { Parameters } from '../format/requests.ts';
 import { type Api, findTarget, type Shown } from './find-objects.ts';
 
@@ -12,15 +14,15 @@ export async function restartWorkload(api: Api, parameters: Parameters): Promise
     throw new Error(
       'Name a Deployment, a StatefulSet, a DaemonSet or one of their pods, such as deploy/till.',
     );
-  const object = await api.client.get(target);
+  const object = await api.client.get<{ spec?: Partial<DeploymentSpec & StatefulSetSpec> }>(target);
   if (kind === 'Pod') {
-    const { ownerReferences = [], uid = '' } = (object as Pod).metadata ?? {};
+    const { ownerReferences = [], uid = '' } = object.metadata;
     if (!ownerReferences.some((owner) => owner.controller && owner.kind !== 'Job'))
       throw new Error(`The pod ${name} is not restarted, because no workload would replace it.`);
     await api.client.remove(target, { uid });
     return { output: '', text: `The pod ${name} is being replaced.` };
   }
-  if (objectAt(object, 'spec').paused || stringAt(object, 'spec', 'updateStrategy', 'type') === 'OnDelete')
+  if (object.spec?.paused || object.spec?.updateStrategy?.type === 'OnDelete')
     throw new Error(
       `The ${kind} ${name} is paused, or has the strategy OnDelete: restart each pod/NAME instead.`,
     );

@@ -1,8 +1,9 @@
 /** Answers `trivet fleet get` and `describe`. No answer has the values of a Secret. */
 import { stringify } from 'yaml';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { listAt, numberAt, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { Event } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { stringifyJson } from '../../../kubernetes/api/schemas/json-text.ts';
+import type { Table } from '../../../kubernetes/apiserver/tables/table.ts';
 import type { Listed } from '../../../kubernetes/client/api-client.ts';
 import { pathOf, resources } from '../../../kubernetes/client/object-ref.ts';
 import { maxAnswerCharacters, type Parameters } from '../format/requests.ts';
@@ -87,18 +88,19 @@ async function readTable(
   let next = '';
   do {
     const query = { labelSelector, fieldSelector, includeObject, limit: pageSize, continue: next };
-    const table = await client.document(pathOf(of, of), tableType, { query, signal });
-    const columns = listAt(table, 'columnDefinitions').flatMap((column, index) =>
-      isWide || numberAt(column, 'priority') === 0 ? { index, name: stringAt(column, 'name') } : [],
+    const table = (await client.document(pathOf(of, of), tableType, { query, signal })) as Table;
+    const columns = (table.columnDefinitions ?? []).flatMap((column, index) =>
+      isWide || column.priority === 0 ? { index, name: column.name } : [],
     );
     if (rows.length === 0) rows.push(['NAMESPACE', ...columns.map(({ name }) => name.toUpperCase())]);
-    for (const row of listAt(table, 'rows')) {
-      const cells = columns.map(({ index }) => String(listAt(row, 'cells')[index] ?? '<none>'));
-      const all = [stringAt(objectAt(row, 'object'), 'metadata', 'namespace'), ...cells];
+    for (const row of table.rows ?? []) {
+      const cells = columns.map(({ index }) => String((row.cells ?? [])[index] ?? '<none>'));
+      const object = (row.object ?? {}) as Partial<Event>;
+      const all = [object.metadata?.namespace ?? '', ...cells];
       rows.push(all.map((cell) => cell.slice(0, maxCellCharacters).replace(/\s/g, ' ')));
-      if (isByTime) times.set(rows.at(-1)!, lastSeen(objectAt(row, 'object')));
+      if (isByTime) times.set(rows.at(-1)!, lastSeen(object));
     }
-    next = stringAt(table, 'metadata', 'continue');
+    next = table.metadata.continue ?? '';
   } while (next !== '' && rows.length <= maxRows);
   rows.sort((one, other) => (times.get(one) ?? 0) - (times.get(other) ?? 0));
   const lines = rows.length > 1 ? align(rows.map((row) => row.slice(withNamespace ? 0 : 1))) : [];
@@ -106,14 +108,9 @@ async function readTable(
 }
 
 /** The API lists events by their names, and a repeated event keeps its name. */
-function lastSeen(event: unknown): number {
-  const fields = [
-    ['series', 'lastObservedTime'],
-    ['lastTimestamp'],
-    ['eventTime'],
-    ['metadata', 'creationTimestamp'],
-  ];
-  return fields.map((path) => Date.parse(stringAt(event, ...path))).find((time) => time > 0) ?? 0;
+function lastSeen({ series, lastTimestamp, eventTime, metadata }: Partial<Event>): number {
+  const times = [series?.lastObservedTime, lastTimestamp, eventTime, metadata?.creationTimestamp];
+  return times.map((time) => Date.parse(time ?? '')).find((time) => time > 0) ?? 0;
 }
 
 /** Leaves three spaces between columns, as kubectl does. */

@@ -2,7 +2,6 @@
 
 import { randomUUID } from '../../../base/host/random.ts';
 import { messageOf } from '../../../base/message-of.ts';
-import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { imageCalls } from '../calls.ts';
 import { ImageError } from '../image-error.ts';
@@ -55,12 +54,7 @@ async function copyToPeer(site: ImageSite, blobs: readonly Blob[], signal: Abort
   const { items } = await site.client.list({ ...resources.nodes, namespace: '' });
   // Nodes that run containers come first, because they fetch the image anyway.
   const engineOf = (name: string) =>
-    stringAt(
-      items.find(({ metadata }) => metadata.name === name),
-      'status',
-      'nodeInfo',
-      'containerRuntimeVersion',
-    );
+    items.find(({ metadata }) => metadata.name === name)?.status?.nodeInfo?.containerRuntimeVersion ?? '';
   const rank = (name: string) => Number(!engineOf(name).startsWith('containerd'));
   requireQuorum(site);
   const failures: string[] = [];

@@ -1,7 +1,6 @@
 /** Tells the trial of a release whether its images have reached all nodes. */
 
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { listAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { hasCondition } from '../../../kubernetes/api/objects/object-state.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { clientAs, masterUser } from '../../../kubernetes/client/open-context.ts';
 import { systemHost } from '../../../kubernetes/node/images/site-source.ts';
@@ -30,7 +29,7 @@ export async function awaitedImages(
   const shares = planSharing(names, survey, records);
   // A node that was broken before must not hold up a release, and it gets no pods.
   const silent = nodes
-    .filter(isReady)
+    .filter((node) => hasCondition(node, 'Ready'))
     .map(({ metadata }) => metadata.name ?? '')
     .filter((name) => isBlind || survey.silent.includes(name));
   return names.flatMap((name) => {
@@ -42,10 +41,4 @@ export async function awaitedImages(
       ? `The image ${name} awaits an answer from ${silent.join(', ')}.`
       : [];
   });
-}
-
-function isReady(node: ApiObject): boolean {
-  return listAt(node, 'status', 'conditions').some(
-    (one) => stringAt(one, 'type') === 'Ready' && stringAt(one, 'status') === 'True',
-  );
 }

@@ -71,7 +71,7 @@ t.test('wantedBy lists the images that may start again', async (t) => {
     { data: { images: 'x.test/trial\nNOT:a:name\ntrivet.local/addons/backup:1\n' } },
   ];
   t.strictSame(
-    wantedBy(objects),
+    wantedBy(objects.map((one) => ({ metadata: {}, ...one }) as never)),
     ['cron', 'idle', 'init', 'pod', 'trial', 'volume'].map((one) => `x.test/${one}:latest`),
   );
 });

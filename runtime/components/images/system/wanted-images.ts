@@ -1,11 +1,26 @@
 /** Finds the images that pods, workloads and releases need. */
-import { listAt, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ObjectLike } from '../../../kubernetes/api/objects/object-bytes.ts';
+import type { DeploymentSpec } from '../../../kubernetes/api/schemas/generated/types/api-apps-v1.ts';
+import type { CronJobSpec, JobStatus } from '../../../kubernetes/api/schemas/generated/types/api-batch-v1.ts';
+import type {
+  ConfigMap,
+  PodSpec,
+  PodStatus,
+} from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import { isFinished } from '../../../kubernetes/apiserver/kinds/batch/job-conditions.ts';
 import type { ApiClient, Listed } from '../../../kubernetes/client/api-client.ts';
 import { type Resource, resources } from '../../../kubernetes/client/object-ref.ts';
 import { systemHost } from '../../../kubernetes/node/images/site-source.ts';
 import { isReference } from '../../../kubernetes/node/registries/reference.ts';
 import { trialLabel } from '../../manifest-labels.ts';
 import { canonicalName } from '../store/record.ts';
+
+/** The fields of all kinds in `wantingLists` that are read here. */
+interface Wanting {
+  readonly spec: Partial<PodSpec & DeploymentSpec & CronJobSpec>;
+  readonly status: Pick<PodStatus, 'phase'> & JobStatus;
+  readonly data: ConfigMap['data'];
+}
 
 export const workloadResources: readonly Resource<object>[] = [
   resources.pods,
@@ -30,8 +45,10 @@ export async function readWanted(client: ApiClient, lists = wantingLists): Promi
 }
 
 /** @param objects items of `wantingLists` */
-export function wantedBy(objects: readonly unknown[]): readonly string[] {
-  return copiedNames(objects.filter((object) => !isHistory(object)).flatMap(imagesIn));
+export function wantedBy(objects: readonly (ObjectLike<Wanting> | null)[]): readonly string[] {
+  return copiedNames(
+    objects.flatMap((object) => (object === null || isHistory(object) ? [] : imagesIn(object))),
+  );
 }
 
 /** Returns sorted, complete names. Leaves out the images of addons, which must match their node's agent. */
@@ -41,31 +58,22 @@ export function copiedNames(references: readonly string[]): readonly string[] {
 }
 
 /** Finished pods and Jobs, and the old ReplicaSets of Deployments, start no more containers. */
-function isHistory(object: unknown): boolean {
-  const isFinished = (condition: unknown) =>
-    ['Complete', 'Failed'].includes(stringAt(condition, 'type')) && stringAt(condition, 'status') === 'True';
-  const isOfDeployment = listAt(object, 'metadata', 'ownerReferences').some(
-    (owner) => stringAt(owner, 'kind') === 'Deployment',
-  );
-  return (
-    ['Succeeded', 'Failed'].includes(stringAt(object, 'status', 'phase')) ||
-    listAt(object, 'status', 'conditions').some(isFinished) ||
-    (isOfDeployment && objectAt(object, 'spec').replicas === 0)
-  );
+function isHistory({ metadata, spec, status = {} }: ObjectLike<Wanting>): boolean {
+  const isOfDeployment = (metadata.ownerReferences ?? []).some(({ kind }) => kind === 'Deployment');
+  const hasEnded = ['Succeeded', 'Failed'].includes(status.phase ?? '') || isFinished(status);
+  return hasEnded || (isOfDeployment && spec?.replicas === 0);
 }
 
-function imagesIn(object: unknown): readonly string[] {
-  const specs = [
-    objectAt(object, 'spec'),
-    objectAt(object, 'spec', 'template', 'spec'),
-    objectAt(object, 'spec', 'jobTemplate', 'spec', 'template', 'spec'),
-  ];
-  const all = (field: string) => specs.flatMap((spec) => listAt(spec, field));
+function imagesIn({ spec, data }: ObjectLike<Wanting>): readonly string[] {
+  const specs = [spec, spec?.template?.spec, spec?.jobTemplate?.spec?.template.spec];
+  return [...(data?.images ?? '').split(/\s+/), ...specs.flatMap(imagesOfPod)];
+}
+
+/** The images of all containers and of all image volumes. */
+export function imagesOfPod(spec: Partial<PodSpec> | undefined): readonly string[] {
+  const containers = [spec?.initContainers, spec?.containers, spec?.ephemeralContainers].flat();
   return [
-    ...stringAt(object, 'data', 'images').split(/\s+/),
-    ...['initContainers', 'containers', 'ephemeralContainers']
-      .flatMap(all)
-      .map((one) => stringAt(one, 'image')),
-    ...all('volumes').map((volume) => stringAt(volume, 'image', 'reference')),
+    ...containers.flatMap((container) => container?.image || []),
+    ...(spec?.volumes ?? []).flatMap(({ image }) => image?.reference || []),
   ];
 }

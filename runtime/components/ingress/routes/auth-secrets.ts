@@ -1,7 +1,7 @@
 /** Reads passwords and clients' CAs from Secrets. Throws `RouteError`, which never quotes them. Pure. */
 import { hash, X509Certificate } from 'node:crypto';
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { textEntriesAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ObjectLike } from '../../../kubernetes/api/objects/object-bytes.ts';
+import type { Secret } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import type { ClientCheck, PasswordFilter } from './access.ts';
 import { type Objects, orNull } from './objects.ts';
 import { RouteError } from './values.ts';
@@ -19,9 +19,9 @@ const maxWork = 32 * 2 ** 10;
 const maxHashCharacters = 256;
 
 /** Returns the entries that this file may read, so that the others take no memory. */
-export function authEntries(secret: ApiObject): Record<string, string> {
+export function authEntries(secret: ObjectLike<Secret>): Record<string, string> {
   return Object.fromEntries(
-    textEntriesAt(secret, 'data').filter(
+    Object.entries(secret.data ?? {}).filter(
       ([name, value]) => ['auth', 'ca.crt', 'ca.crl'].includes(name) || value.length <= maxHashCharacters,
     ),
   );
@@ -70,7 +70,7 @@ function dataOf(objects: Objects, key: string): ReadonlyMap<string, string> {
   const secret = objects.authSecret(key);
   if (secret === null) throw invalid(key, 'does not exist; create it, or correct the name');
   return new Map(
-    textEntriesAt(secret, 'data').map(([name, value]) => [name, Buffer.from(value, 'base64').toString()]),
+    Object.entries(secret.data ?? {}).map(([name, value]) => [name, Buffer.from(value, 'base64').toString()]),
   );
 }
 

@@ -5,7 +5,6 @@
 import { hash } from 'node:crypto';
 import { isIP } from 'node:net';
 import { canonicalForm } from '../../../base/ip-address.ts';
-import { objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { keyOf } from '../../../kubernetes/client/object-ref.ts';
 import { normalRange } from '../../../kubernetes/network/addresses.ts';
 import { ingressService } from '../../ingress-api/classes.ts';
@@ -38,7 +37,7 @@ const needsRange = 'run "trivet enable load-balancer --set addresses=FIRST-LAST"
 export function readOwnAddress(gateway: Gateway, objects: Objects): OwnAddress | null {
   const { addresses = [], gatewayClassName } = gateway.spec ?? {};
   const ofClass = objects.gatewayClasses.find(({ metadata }) => metadata.name === gatewayClassName);
-  const mode = stringAt(ofClass, 'metadata', 'annotations', classAnnotation) || 'shared';
+  const mode = ofClass?.metadata.annotations?.[classAnnotation] || 'shared';
   if (mode !== 'shared' && mode !== 'separate')
     throw new RouteError(
       'InvalidParameters',
@@ -76,8 +75,8 @@ export function readOwnAddress(gateway: Gateway, objects: Objects): OwnAddress |
 }
 
 function readSources(gateway: Gateway, isShared: boolean): readonly string[] {
-  const text = objectAt(gateway, 'metadata', 'annotations')[sourcesAnnotation];
-  if (typeof text !== 'string') return [];
+  const text = gateway.metadata.annotations?.[sourcesAnnotation];
+  if (text === undefined) return [];
   const refuse = (why: string) =>
     new RouteError('InvalidParameters', `the annotation ${sourcesAnnotation} ${why}`);
   if (isShared) throw refuse('needs an address of its own; set spec.addresses to [{type: IPAddress}]');

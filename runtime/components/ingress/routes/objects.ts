@@ -3,9 +3,12 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { isIPv4 } from 'node:net';
 import { oncePerObject } from '../../../base/once-per-object.ts';
-import type { ApiObject, Typed } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
-import type { Service } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import type { ApiObject, ObjectLike, Typed } from '../../../kubernetes/api/objects/object-bytes.ts';
+import type {
+  ConfigMap,
+  Secret,
+  Service,
+} from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import type {
   Ingress,
   IngressClass,
@@ -22,13 +25,13 @@ export interface Objects {
   readonly gateways: readonly Gateway[];
   readonly httpRoutes: readonly HttpRoute[];
   readonly referenceGrants: readonly ReferenceGrant[];
-  readonly challenges: ApiObject | null;
+  readonly challenges: ObjectLike<ConfigMap> | null;
   readonly namespace: (name: string) => ApiObject | null;
   readonly service: (key: string) => Service | null;
   readonly serviceKeys: () => readonly string[];
   readonly secret: (key: string) => ApiObject | null;
   /** A Secret of any type, with passwords or the CA of clients. */
-  readonly authSecret: (key: string) => ApiObject | null;
+  readonly authSecret: (key: string) => ObjectLike<Secret> | null;
   /** Milliseconds since 1970. Only the choice between two certificates for one host depends on it. */
   readonly now: number;
   /** HAProxy's complaint about this version of an object, if it has one. */
@@ -99,8 +102,8 @@ export function findKeyPair(objects: Objects, key: string): KeyPair {
 }
 
 /** Encodes both parts anew, so that nothing else reaches HAProxy. A text says what is wrong. */
-function parseKeyPair(secret: ApiObject): KeyPair | string {
-  const read = (name: string) => Buffer.from(stringAt(secret, 'data', name), 'base64').toString();
+function parseKeyPair(secret: ObjectLike<Secret>): KeyPair | string {
+  const read = (name: string) => Buffer.from(secret.data?.[name] ?? '', 'base64').toString();
   const blocks = read('tls.crt').match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
   const chain = orNull(() => blocks.map((block) => new X509Certificate(block))) ?? [];
   const key = orNull(() => createPrivateKey({ key: read('tls.key'), passphrase: '' }));

@@ -2,7 +2,6 @@
 
 import { isIPv4 } from 'node:net';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { textEntriesAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { keyOf } from '../../../kubernetes/client/object-ref.ts';
 import { className, classOf, controllerName, isOwnGateway, isOwnIngress } from '../../ingress-api/classes.ts';
 import { connectAuthServices } from './auth-services.ts';
@@ -92,7 +91,7 @@ export function planRoutes(objects: Objects): RoutePlan {
     routes: guardWildcards(secured, [...closed, ...demands], problems),
     certificates: chooseCertificates(certificatesOf, objects, problems),
     entrances: planEntrances(objects),
-    challenges: textEntriesAt(objects.challenges, 'data').filter((entry) =>
+    challenges: Object.entries(objects.challenges?.data ?? {}).filter((entry) =>
       entry.every((text) => /^[\w.-]{1,512}$/.test(text)),
     ),
     gateways,

@@ -4,7 +4,6 @@
  */
 
 import { timeOf } from '../../../base/clock.ts';
-import { isSet, listAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { ApiError } from '../../../kubernetes/api/status.ts';
 import { type Resource, resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform, removalOf, type Write } from '../../../kubernetes/client/writes.ts';
@@ -55,7 +54,7 @@ export async function cleanUp({ server, clock }: Pick<NodeServices, 'server' | '
   for (const one of await list(httpRoutes))
     writes.push(
       ...ifChanged(httpRoutes, one, {
-        parents: listAt(one, 'status', 'parents').filter((entry) => !isOwnParent(entry)),
+        parents: (one.status?.parents ?? []).filter((entry) => !isOwnParent(entry)),
       }),
     );
   for (const node of await list(resources.nodes))
@@ -68,7 +67,7 @@ export async function cleanUp({ server, clock }: Pick<NodeServices, 'server' | '
     if (
       one.metadata.name === className &&
       one.spec?.controllerName === controllerName &&
-      !isSet(one, 'metadata', 'annotations', classAnnotation)
+      one.metadata.annotations?.[classAnnotation] === undefined
     )
       writes.push(removalOf(gatewayClasses, one));
   for (const write of writes) await perform(client, write);

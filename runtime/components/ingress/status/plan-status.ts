@@ -1,12 +1,17 @@
 /** Plans the status of Ingresses, GatewayClasses, Gateways and HTTPRoutes. Pure. */
 
 import { isDeepStrictEqual } from 'node:util';
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { listAt, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ApiObject, ObjectLike } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { type ResourceName, refIn } from '../../../kubernetes/client/object-ref.ts';
 import type { Write } from '../../../kubernetes/client/writes.ts';
 import { controllerName, ingressResources, isOwnIngress } from '../../ingress-api/classes.ts';
-import { type GatewayClass, gatewayGroup, gatewayResources } from '../../ingress-api/gateway-api.ts';
+import {
+  type Conditions,
+  type GatewayClass,
+  gatewayGroup,
+  gatewayResources,
+  type ParentStatus,
+} from '../../ingress-api/gateway-api.ts';
 import type { Planned } from '../follow-routes.ts';
 import { sharingRemark } from '../routes/entrances.ts';
 import type { GatewayState } from '../routes/read-gateway.ts';
@@ -33,7 +38,7 @@ export function planStatus(
   return [
     ...objects.ingresses
       .filter((one) => isOwnIngress(one, objects.ingressClasses))
-      .filter((one) => !isDeepStrictEqual(listAt(one, 'status', 'loadBalancer', 'ingress'), ingress))
+      .filter((one) => !isDeepStrictEqual(one.status?.loadBalancer?.ingress ?? [], ingress))
       .map((one) => statusWrite(ingressResources.ingresses, one, { loadBalancer: { ingress } })),
     ...objects.gatewayClasses
       .filter(({ spec }) => spec?.controllerName === controllerName)
@@ -68,11 +73,12 @@ export function statusWrite(of: ResourceName, { metadata }: ApiObject, status: o
 
 export function ifChanged(
   of: ResourceName,
-  object: ApiObject,
+  object: ObjectLike<{ status: object }>,
   status: Readonly<Record<string, readonly unknown[]>>,
 ): readonly Write[] {
+  const before = new Map(Object.entries(object.status ?? {}));
   const isSame = Object.entries(status).every(([field, list]) =>
-    isDeepStrictEqual(listAt(object, 'status', field), list),
+    isDeepStrictEqual(before.get(field) ?? [], list),
   );
   // Objects from the local copy have no version, and may be outdated.
   return isSame || !object.metadata.resourceVersion ? [] : [statusWrite(of, object, status)];
@@ -81,22 +87,20 @@ export function ifChanged(
 /** @param old the part of the status that has the previous conditions */
 export function conditionsOf(
   { metadata }: ApiObject,
-  old: unknown,
+  old: Conditions | undefined,
   now: string,
   faults: Readonly<Record<string, Fault>>,
 ) {
   return Object.entries(faults).map(([type, fault]) => {
     const status = fault === null || fault.isRemark ? 'True' : 'False';
-    const same = listAt(old, 'conditions').find(
-      (one) => stringAt(one, 'type') === type && stringAt(one, 'status') === status,
-    );
+    const same = old?.conditions?.find((one) => one.type === type && one.status === status);
     return {
       type,
       status,
       reason: fault?.code ?? type,
       message: fault?.message ?? '',
       observedGeneration: metadata.generation,
-      lastTransitionTime: stringAt(same, 'lastTransitionTime') || now,
+      lastTransitionTime: same?.lastTransitionTime || now,
     };
   });
 }
@@ -135,7 +139,7 @@ function gatewayStatus(
     }),
     listeners: listeners.map((state) => {
       const { name } = state.listener;
-      const old = listAt(gateway, 'status', 'listeners').find((one) => stringAt(one, 'name') === name);
+      const old = gateway.status?.listeners?.find((one) => one.name === name);
       return {
         name,
         supportedKinds: state.takesHttpRoutes ? [{ group: gatewayGroup, kind: 'HTTPRoute' }] : [],
@@ -157,15 +161,15 @@ function addressFault(own: GatewayState['own'], shared: readonly string[]): Faul
   return { code: 'AddressNotAssigned', message: 'no node serves the ingress; see "trivet addons"' };
 }
 
-export function isOwnParent(entry: unknown): boolean {
-  return stringAt(entry, 'controllerName') === controllerName;
+export function isOwnParent(entry: ParentStatus): boolean {
+  return entry.controllerName === controllerName;
 }
 
 function routeStatus({ route, parents, badReferences }: HttpRouteState, now: string) {
-  const before = listAt(route, 'status', 'parents');
+  const before = route.status?.parents ?? [];
   const ownBefore = before.filter(isOwnParent);
   const own = parents.map(({ reference, refusal }) => {
-    const old = ownBefore.find((one) => isDeepStrictEqual(objectAt(one, 'parentRef'), reference));
+    const old = ownBefore.find((one) => isDeepStrictEqual(one.parentRef, reference));
     const conditions = conditionsOf(route, old, now, {
       Accepted: refusal,
       ResolvedRefs: badReferences[0] ?? null,

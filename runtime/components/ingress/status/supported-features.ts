@@ -1,6 +1,5 @@
 /** The features of Gateway API that a GatewayClass declares, and its conformance program tests. Pure. */
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { gatewayGroup } from '../../ingress-api/gateway-api.ts';
 
 /**
@@ -37,7 +36,7 @@ const names = [
  * @param definition the CustomResourceDefinition of GatewayClass
  */
 export function supportedFeaturesOf(definition: ApiObject | undefined) {
-  const version = stringAt(definition, 'metadata', 'annotations', `${gatewayGroup}/bundle-version`);
+  const version = definition?.metadata.annotations?.[`${gatewayGroup}/bundle-version`] ?? '';
   const [major = 0, minor = 0] = version.match(/\d+/g)?.map(Number) ?? [];
   return major > 1 || (major === 1 && minor >= 4)
     ? { supportedFeatures: names.map((name) => ({ name })) }

@@ -1,8 +1,7 @@
 /** Observes the claims that await their class for `plan-class.ts`, and stores its choices. */
 
 import { awaitsClass, choiceAnnotation } from '../../../kubernetes/api/objects/class-marks.ts';
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { isSet, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ApiObject, ClaimObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import type { StorageClass } from '../../../kubernetes/api/schemas/generated/types/api-storage-v1.ts';
 import { defaultClassFor } from '../../../kubernetes/apiserver/admission/default-classes.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
@@ -88,9 +87,9 @@ export class ClassChooser {
     if (failures.length > 0) throw failures[0];
   }
 
-  async #choose(claim: ApiObject, site: StorageView, coming: ApiObject[], waited: number): Promise<void> {
+  async #choose(claim: ClaimObject, site: StorageView, coming: ApiObject[], waited: number): Promise<void> {
     const usual = defaultClassFor(claim, this.#informers.classes.lister.all());
-    if (usual === null || isSet(claim.metadata, 'deletionTimestamp')) return;
+    if (usual === null || claim.metadata.deletionTimestamp !== undefined) return;
     if (usual !== 'local') return await this.#store(claim, usual, '');
     const choice = planClass(await this.#observe(claim, site, coming, waited));
     if (choice === 'enable') await this.#options.enableAddon();
@@ -103,14 +102,14 @@ export class ClassChooser {
     );
   }
 
-  async #store(claim: ApiObject, storageClassName: string, mark: string): Promise<void> {
+  async #store(claim: ClaimObject, storageClassName: string, mark: string): Promise<void> {
     const object = withAnnotations(withClass(claim, storageClassName), { [choiceAnnotation]: mark });
     const stored = await this.#options.client.update<unknown>(resources.persistentVolumeClaims, object);
     this.#written = stored.metadata.resourceVersion ?? '0';
   }
 
   async #observe(
-    claim: ApiObject,
+    claim: ClaimObject,
     site: StorageView,
     coming: readonly ApiObject[],
     waitedMilliseconds: number,
@@ -120,9 +119,7 @@ export class ClassChooser {
     const isFull = site.volumes.length + coming.length >= maxVolumes;
     const machines = takeRoom(this.#candidates(claim, site), coming);
     const since = this.#context.clock.wallNow() - formingMilliseconds;
-    const isForming = site.nodes.every(
-      (node) => Date.parse(stringAt(node, 'metadata', 'creationTimestamp')) > since,
-    );
+    const isForming = site.nodes.every((node) => Date.parse(node.metadata.creationTimestamp ?? '') > since);
     const started = provisioner === undefined ? 'starting' : 'running';
     return {
       machines,
@@ -137,7 +134,7 @@ export class ClassChooser {
     };
   }
 
-  async #isExempt(claim: ApiObject): Promise<boolean> {
+  async #isExempt(claim: ClaimObject): Promise<boolean> {
     return (
       whyRefused(claim, replicatedClass as unknown as StorageClass) !== null ||
       // The data of an ephemeral volume ends with its pod.
@@ -147,14 +144,14 @@ export class ClassChooser {
     );
   }
 
-  #candidates(claim: ApiObject, site: StorageView): readonly Candidate[] {
+  #candidates(claim: ClaimObject, site: StorageView): readonly Candidate[] {
     const others = site
       .usersOf(keyOf(claim))
       .flatMap(claimKeys)
       .flatMap((key) => site.volumeOf(key) ?? []);
     return site.machinesFor(keyOf(claim)).map((machine) => {
       const node = this.#informers.nodes.lister.byKey(machine.name);
-      const system = stringAt(node, 'status', 'nodeInfo', 'osImage');
+      const system = node?.status?.nodeInfo?.osImage ?? '';
       const place = { name: machine.name, labels: node?.metadata.labels ?? {} };
       return {
         ...machine,
@@ -167,7 +164,7 @@ export class ClassChooser {
 }
 
 /** Subtracts each claim from the two emptiest machines, which will most likely get its copies. */
-function takeRoom(machines: readonly Candidate[], claims: readonly ApiObject[]): readonly Candidate[] {
+function takeRoom(machines: readonly Candidate[], claims: readonly ClaimObject[]): readonly Candidate[] {
   return claims.reduce(
     (left, claim) =>
       left
@@ -181,6 +178,6 @@ function takeRoom(machines: readonly Candidate[], claims: readonly ApiObject[]):
   );
 }
 
-function withClass(claim: ApiObject, storageClassName: string): ApiObject {
-  return { ...claim, spec: { ...objectAt(claim, 'spec'), storageClassName } };
+function withClass(claim: ClaimObject, storageClassName: string): ApiObject {
+  return { ...claim, spec: { ...claim.spec, storageClassName } };
 }

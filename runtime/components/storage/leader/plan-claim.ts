@@ -1,9 +1,9 @@
 /** Makes the PersistentVolume for a claim of a replicated class, or says why there is none. Pure. */
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { StorageClass } from '../../../kubernetes/api/schemas/generated/types/api-storage-v1.ts';
 import { keyOf } from '../../../kubernetes/client/object-ref.ts';
 import { cloneSourceOf } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
+import { selectedNodeAnnotation } from '../../../kubernetes/controllers/volumes/external-volumes.ts';
 import { claimSpecOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
 import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import { replacesAnnotation } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
@@ -59,10 +59,8 @@ export function planClaim({
   random,
 }: ObservedClaim): ApiObject | string {
   const bytes = requestedBytesOf(claim);
-  const machines = site.machinesFor(
-    stringAt(claim.metadata, 'annotations', replacesAnnotation) || keyOf(claim),
-  );
-  const selected = stringAt(claim.metadata, 'annotations', 'volume.kubernetes.io/selected-node');
+  const machines = site.machinesFor(claim.metadata.annotations?.[replacesAnnotation] || keyOf(claim));
+  const selected = claim.metadata.annotations?.[selectedNodeAnnotation] ?? '';
   const first =
     machines.find((one) => one.name === selected && !one.isLeaving && hasRoom(one, bytes)) ??
     chooseMachine(machines, { bytes });

@@ -40,7 +40,7 @@ t.test('a pod that asks for a fast failover is removed without an eviction', asy
   const key = 'node.kubernetes.io/unreachable';
   const usual = {
     asks: 'true',
-    tolerationSeconds: 30 as number | undefined,
+    tolerationSeconds: 30 as number | bigint | undefined,
     writer: null as string | null,
     taints: [{ key, effect: 'NoExecute' }],
     annotations: {},
@@ -78,6 +78,7 @@ t.test('a pod that asks for a fast failover is removed without an eviction', asy
   t.notOk(isRemoved({ asks: 'false' }));
   t.notOk(isRemoved({ tolerationSeconds: 31 }), 'a longer toleration holds');
   t.notOk(isRemoved({ tolerationSeconds: undefined }), 'so does an endless one');
+  t.notOk(isRemoved({ tolerationSeconds: 2n ** 63n - 1n }), 'and the largest int64');
   t.notOk(isRemoved({ taints: [] }), 'evictions are paused');
   t.notOk(isRemoved({ annotations: { 'trivet/switched-off': 'boot' } }), 'the site was shut down');
   t.notOk(isRemoved({ isRestarting: true }), 'the machine answers');

@@ -1,9 +1,10 @@
 /** Decides when a pod must make way for a replacement on the other copy of its volumes. Pure. */
 
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { isSet, numberAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
-import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import { isDeleted } from '../../../kubernetes/api/objects/object-state.ts';
+import type { Pod, Toleration } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { controllerOf } from '../../../kubernetes/client/machinery/ownership.ts';
+import { nodeOf } from '../../../kubernetes/client/machinery/pod-state.ts';
 import { isDriverDisk } from '../../../kubernetes/controllers/csi/demands.ts';
 import { switchedOffAnnotation } from '../../../kubernetes/controllers/nodes/node-object.ts';
 import { unreachableKey } from '../../../kubernetes/controllers/nodes/plan-node-health.ts';
@@ -15,7 +16,7 @@ import { usedVolumes } from '../../../kubernetes/node/volumes/pod-volumes.ts';
 import { asksForFastFailover, tolerationsOfLoss } from '../../fast-failover.ts';
 import { usableCopies } from '../arbiter.ts';
 import { originOf } from '../volume-object.ts';
-import { claimKeys, isTerminating, nodeOf, type StorageView } from './site.ts';
+import { claimKeys, type StorageView } from './site.ts';
 
 /** The API gives a pod without a toleration of its own this one. */
 const defaultEvictAfterSeconds = 30;
@@ -27,7 +28,7 @@ const defaultEvictAfterSeconds = 30;
 export function isFenced(pod: ApiObject, site: StorageView, clusterId: string): boolean {
   const node = nodeOf(pod);
   if (node === '' || site.isOnline(node)) return false;
-  if (!isTerminating(pod) && !isStranded(pod, site)) return false;
+  if (!isDeleted(pod) && !isStranded(pod, site)) return false;
   if (pod.metadata.deletionGracePeriodSeconds === 0) return false;
   const holder = site.nodes.find(({ metadata }) => metadata.name === node) ?? null;
   // The arbiter cannot keep the pod from writing to the disk of a CSI driver.
@@ -38,8 +39,8 @@ export function isFenced(pod: ApiObject, site: StorageView, clusterId: string): 
 /** Whether the pod asks for a fast failover, and no toleration keeps it longer than Trivet's default does. */
 export function wantsFastFailover(pod: ApiObject): boolean {
   const owner = controllerOf(pod);
-  const isPatient = (one: unknown) =>
-    !isSet(one, 'tolerationSeconds') || numberAt(one, 'tolerationSeconds') > defaultEvictAfterSeconds;
+  const isPatient = ({ tolerationSeconds = Infinity }: Toleration) =>
+    tolerationSeconds > defaultEvictAfterSeconds;
   return asksForFastFailover(pod) && !!owner && !tolerationsOfLoss(pod).some(isPatient);
 }
 
@@ -47,7 +48,7 @@ export function wantsFastFailover(pod: ApiObject): boolean {
 export function isStranded(pod: ApiObject, site: StorageView): boolean {
   const node = site.nodes.find(({ metadata }) => metadata.name === nodeOf(pod));
   if (node === undefined || !wantsFastFailover(pod) || site.mayRun(nodeOf(pod))) return false;
-  if (stringAt(node.metadata, 'annotations', switchedOffAnnotation) !== '') return false;
+  if (node.metadata.annotations?.[switchedOffAnnotation]) return false;
   if (claimKeys(pod).some((claim) => isExclusiveDisk(site.volumeOf(claim)))) return false;
   return evictingTaints(node).some(({ key }) => key === unreachableKey) && canRunElsewhere(pod, site);
 }
@@ -56,7 +57,7 @@ export function isStranded(pod: ApiObject, site: StorageView): boolean {
 export function isMisplaced(pod: ApiObject, site: StorageView, clusterId: string): boolean {
   const node = nodeOf(pod);
   const owner = controllerOf(pod);
-  if (!site.isOnline(node) || isTerminating(pod) || !owner || owner.kind === 'DaemonSet') return false;
+  if (!site.isOnline(node) || isDeleted(pod) || !owner || owner.kind === 'DaemonSet') return false;
   const usable = recordsOf(pod, site, clusterId)?.map(usableCopies) ?? [];
   if (usable.some((copies) => copies.length === 0)) return false;
   if (usable.every((copies) => copies.some((copy) => copy.node === node))) return false;

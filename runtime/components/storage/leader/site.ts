@@ -1,7 +1,10 @@
 /** The machines and pods, as far as they matter for replicated volumes. Pure. */
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { isSet, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
-import type { PodSpec } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import type {
+  ApiObject,
+  NodeObject,
+  PodObject,
+  VolumeObject,
+} from '../../../kubernetes/api/objects/object-bytes.ts';
 import { hasEnded } from '../../../kubernetes/client/machinery/pod-state.ts';
 import { fitOf } from '../../../kubernetes/controllers/daemon-sets/node-fit.ts';
 import type { Member } from '../../../kubernetes/controllers/nodes/watch-nodes.ts';
@@ -15,17 +18,9 @@ import type { Machine } from './placement.ts';
 
 export interface SiteObjects {
   readonly members: readonly Member[];
-  readonly nodes: readonly ApiObject[];
-  readonly pods: readonly ApiObject[];
-  readonly volumes: readonly ApiObject[];
-}
-
-export function nodeOf(pod: ApiObject): string {
-  return stringAt(pod, 'spec', 'nodeName');
-}
-
-export function isTerminating({ metadata }: ApiObject): boolean {
-  return isSet(metadata, 'deletionTimestamp');
+  readonly nodes: readonly NodeObject[];
+  readonly pods: readonly PodObject[];
+  readonly volumes: readonly VolumeObject[];
 }
 
 /** Claims are named `NAMESPACE/NAME`. */
@@ -36,7 +31,7 @@ export class StorageView {
   readonly #members: readonly Member[];
   readonly #nodeByName: ReadonlyMap<string | undefined, ApiObject>;
   readonly #byClaim: ReadonlyMap<string, ApiObject>;
-  readonly #users = new Map<string, ApiObject[]>();
+  readonly #users = new Map<string, PodObject[]>();
   /** Space that nodes have been told to reserve, and still count as free. */
   readonly #promised = new Map<string, number>();
 
@@ -63,7 +58,7 @@ export class StorageView {
   }
 
   /** The pods that have not ended. */
-  usersOf(claim: string): readonly ApiObject[] {
+  usersOf(claim: string): readonly PodObject[] {
     return this.#users.get(claim) ?? [];
   }
 
@@ -73,7 +68,7 @@ export class StorageView {
 
   machinesFor(claim: string): readonly Machine[] {
     const [pod] = this.usersOf(claim);
-    const spec = { ...objectAt(pod ?? null, 'spec'), nodeName: '' } as unknown as PodSpec;
+    const spec = { containers: [], ...pod?.spec, nodeName: '' };
     const siblings = (pod === undefined ? [] : claimKeys(pod))
       .filter((other) => other !== claim)
       .flatMap((other) => recordOf(this.volumeOf(other))?.copies ?? []);
@@ -94,10 +89,13 @@ export class StorageView {
   }
 }
 
-export function claimKeys(pod: ApiObject): readonly string[] {
+export function claimKeys(pod: PodObject): readonly string[] {
   return claimsOf(pod).map((name) => `${pod.metadata.namespace}/${name}`);
 }
 
 export function isReleased(volume: ApiObject): boolean {
   return holderOf(volume)?.state === 'released';
 }
+
+export { isDeleted as isTerminating } from '../../../kubernetes/api/objects/object-state.ts';
+export { nodeOf } from '../../../kubernetes/client/machinery/pod-state.ts';

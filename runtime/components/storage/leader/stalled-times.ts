@@ -3,7 +3,6 @@
  * that a site whose leader keeps changing still replaces a lost copy.
  */
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { Durations } from '../../../kubernetes/client/machinery/durations.ts';
 
 export const stalledAnnotation = 'trivet/stalled-seconds';
@@ -19,7 +18,7 @@ export function measureStalled(
   durations: Durations,
   maxSeconds: number,
 ): { readonly milliseconds: ReadonlyMap<number, number>; readonly annotation: string } {
-  const stored = new URLSearchParams(stringAt(metadata, 'annotations', stalledAnnotation));
+  const stored = new URLSearchParams(metadata.annotations?.[stalledAnnotation] ?? '');
   const next = new URLSearchParams();
   const milliseconds = new Map<number, number>();
   for (const { id, isStalled } of copies) {

@@ -3,7 +3,6 @@
  * it. DRBD's own verification is not used, because it overwrites the differences at the next connection.
  */
 import { messageOf } from '../../../base/message-of.ts';
-import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { recordOf, type VolumeRecord } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import { peerOf } from '../arbiter.ts';
 import { blockBytes, canCompare, comparisonOf, isComparisonDue, withComparison } from '../comparison.ts';
@@ -50,7 +49,7 @@ export class Comparer {
     const volume = records.known(replica.name);
     const record = recordOf(volume);
     if (record === null || record.copies[0]?.node !== node || !canCompare(record)) return;
-    const createdAt = Date.parse(stringAt(volume, 'metadata', 'creationTimestamp'));
+    const createdAt = Date.parse(volume?.metadata.creationTimestamp ?? '');
     const { progress } = comparisonOf(record);
     const isDue =
       clock.now() - this.#beganAt >= firstMilliseconds && isComparisonDue(record, createdAt, clock.wallNow());

@@ -6,7 +6,6 @@
 import * as z from 'zod';
 import { defineRecord } from '../../../base/records/record.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { isSet } from '../../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { decodeFrom, entryFor, writeIfUnchanged } from '../../../kubernetes/client/object-records.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
@@ -41,7 +40,7 @@ export class Deletions {
   /** @param volume the last state of an object that has left the API */
   see(volume: ApiObject): void {
     const record = recordOf(volume);
-    if (record === null || !isSet(volume.metadata, 'deletionTimestamp')) return;
+    if (record === null || volume.metadata.deletionTimestamp === undefined) return;
     if (volumeSpecOf(volume).persistentVolumeReclaimPolicy !== 'Delete') return;
     const current = record.copies.flatMap(({ id, state }) => (state === 'current' ? id : []));
     this.#unsaved = [...this.#unsaved, { uid: volume.metadata.uid ?? '', current }];

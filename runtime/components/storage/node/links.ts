@@ -5,7 +5,6 @@
  */
 import { createHmac } from 'node:crypto';
 import { randomBytes } from '../../../base/host/random.ts';
-import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import type { VolumeRecord } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
@@ -54,7 +53,7 @@ export class Links {
         data,
         immutable: true,
       }));
-    this.#key = stringAt(secret, 'data', 'key');
+    this.#key = secret.data?.key ?? '';
   }
 
   /** Returns null if there is no peer, or if it has no address. */

@@ -1,6 +1,5 @@
 /** Tells the leader that a volume which this node has mounted is getting full. */
 import { statfsSync } from '../../../base/host/files.ts';
-import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
 import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
@@ -18,7 +17,7 @@ export async function reportNeed(
   const record = recordOf(volume);
   if (record?.writer !== node.name || record.fileSystemBytes < record.wantedBytes) return;
   if (!node.hasQuorum() || !actor.mount.isMounted()) return;
-  const asked = Number(stringAt(volume, 'metadata', 'annotations', neededAnnotation)) || 0;
+  const asked = Number(volume?.metadata.annotations?.[neededAnnotation] ?? '') || 0;
   const needed = planNeed(statfsSync(actor.mount.point), record.fileSystemBytes, asked);
   if (needed === asked) return;
   const body = { metadata: { annotations: { [neededAnnotation]: needed === 0 ? null : String(needed) } } };

@@ -1,9 +1,8 @@
 /** Carries out the steps of `plan-entry.ts`. */
 
 import { existsSync } from '../../../base/host/files.ts';
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import type { ApiObject, PodObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { annotationOf } from '../../../kubernetes/api/objects/object-state.ts';
-import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { hasEnded } from '../../../kubernetes/client/machinery/pod-state.ts';
 import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform } from '../../../kubernetes/client/writes.ts';
@@ -147,18 +146,19 @@ async function removeStrandedPods({ client }: DiskNode, { label }: Entry, volume
     const { metadata, spec } = pod;
     // A node that is cut off may still write to a driver's disk, and its pod may be the only sign of that.
     const mustConfirm = await hasDriverDisk(client, pod);
-    const graceSeconds = mustConfirm ? Math.max(1, Number(spec?.terminationGracePeriodSeconds ?? 0)) : 0;
+    const ownSeconds = Math.min(Number(spec?.terminationGracePeriodSeconds ?? 0), Number.MAX_SAFE_INTEGER);
+    const graceSeconds = mustConfirm ? Math.max(1, ownSeconds) : 0;
     const options = { uid: metadata.uid ?? '', graceSeconds };
     await perform(client, { kind: 'remove', ref: refIn(resources.pods, metadata), options });
   }
 }
 
-async function hasDriverDisk(client: DiskNode['client'], pod: ApiObject): Promise<boolean> {
+async function hasDriverDisk(client: DiskNode['client'], pod: PodObject): Promise<boolean> {
   const { namespace = '' } = pod.metadata;
   const node = await client.find({
     ...resources.nodes,
     namespace: '',
-    name: stringAt(pod, 'spec', 'nodeName'),
+    name: pod.spec?.nodeName ?? '',
   });
   for (const claimName of claimsOf(pod)) {
     const claim = await client.find({ ...resources.persistentVolumeClaims, namespace, name: claimName });

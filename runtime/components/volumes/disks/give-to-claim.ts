@@ -1,8 +1,7 @@
 /** Binds a volume that has no claim to the claim that an operator has named. */
 import { AdminRefusal } from '../../../admin/server.ts';
 import { pause } from '../../../base/clock.ts';
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { isSet, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ApiObject, ClaimObject, VolumeObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { ApiError } from '../../../kubernetes/api/status.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform, removalOf } from '../../../kubernetes/client/writes.ts';
@@ -30,7 +29,7 @@ const limitMilliseconds = 120_000;
 /** Every step can be repeated, and none can cost data: a displaced volume gets the policy `Retain` first. */
 export async function giveToClaim(node: DiskNode, gift: Gift): Promise<void> {
   const { client, clock, signal } = node;
-  let former: ApiObject | null = null;
+  let former: ClaimObject | null = null;
   for (const end = clock.now() + limitMilliseconds; clock.now() < end && !signal.aborted;) {
     try {
       const claim = await client.find({ ...claims, ...gift.claim });
@@ -49,18 +48,18 @@ export async function giveToClaim(node: DiskNode, gift: Gift): Promise<void> {
 async function takeStep(
   node: DiskNode,
   gift: Gift,
-  claim: ApiObject | null,
-  former: ApiObject | null,
+  claim: ClaimObject | null,
+  former: ClaimObject | null,
 ): Promise<boolean> {
   const { client } = node;
   const volume = await client.get({ ...allVolumes, name: gift.volume });
   const uid = claimOf(volume)?.uid;
   const title = claimTitle(gift.claim);
-  const present = stringAt(claim, 'spec', 'volumeName');
-  const isEnding = isSet(claim, 'metadata', 'deletionTimestamp');
+  const present = claim?.spec?.volumeName ?? '';
+  const isEnding = claim?.metadata.deletionTimestamp !== undefined;
   const isOther = present !== '' && present !== gift.volume;
   if (claim !== null && uid === claim.metadata.uid && !isOther && !isEnding) {
-    if (stringAt(claim, 'status', 'phase') !== 'Bound') return false;
+    if (claim.status?.phase !== 'Bound') return false;
     await client.update<unknown>(
       allVolumes,
       withSpec(volume, { persistentVolumeReclaimPolicy: gift.reclaimPolicy }),
@@ -69,14 +68,10 @@ async function takeStep(
   }
   if (isOther && !gift.mayReplace) throw unfinished(gift, `${title} has just got another volume`);
   // Without this limit, manifests that name another volume would lose their claim again and again.
-  if (
-    isOther &&
-    claim?.metadata.uid !== former?.metadata.uid &&
-    stringAt(former, 'spec', 'volumeName') === present
-  )
+  if (isOther && claim?.metadata.uid !== former?.metadata.uid && (former?.spec?.volumeName ?? '') === present)
     throw unfinished(gift, `${title} names the volume ${present}: remove its spec.volumeName`);
   if (uid || claimTitle(factsOf(volume).claim) !== title) {
-    if (stringAt(volume, 'status', 'phase') === 'Bound' && claimTitle(factsOf(volume).claim) !== title)
+    if (volume.status?.phase === 'Bound' && claimTitle(factsOf(volume).claim) !== title)
       throw new AdminRefusal('refused', `Another PVC has just got the volume ${gift.volume}.`);
     const spec = { claimRef: referenceTo(gift.claim), persistentVolumeReclaimPolicy: 'Retain' };
     await client.update<unknown>(
@@ -91,7 +86,7 @@ async function takeStep(
 }
 
 /** Keeps the claim's present volume, and ends other reservations for its name. */
-async function retainRivals({ client }: DiskNode, gift: Gift, claim: ApiObject | null): Promise<void> {
+async function retainRivals({ client }: DiskNode, gift: Gift, claim: ClaimObject | null): Promise<void> {
   for (const rival of (await client.list(allVolumes)).items) {
     const facts = factsOf(rival);
     if (facts.name === gift.volume || claimTitle(facts.claim) !== claimTitle(gift.claim)) continue;
@@ -102,25 +97,25 @@ async function retainRivals({ client }: DiskNode, gift: Gift, claim: ApiObject |
   }
 }
 
-async function removeClaim({ client }: DiskNode, claim: ApiObject): Promise<void> {
+async function removeClaim({ client }: DiskNode, claim: ClaimObject): Promise<void> {
   const { namespace = '', name = '' } = claim.metadata;
-  if (!isSet(claim.metadata, 'deletionTimestamp')) await perform(client, removalOf(claims, claim));
+  if (claim.metadata.deletionTimestamp === undefined) await perform(client, removalOf(claims, claim));
   for (const pod of (await client.list({ ...resources.pods, namespace })).items)
-    if (claimsOf(pod).includes(name) && pod.spec?.nodeName && !isSet(pod.metadata, 'deletionTimestamp'))
+    if (claimsOf(pod).includes(name) && pod.spec?.nodeName && pod.metadata.deletionTimestamp === undefined)
       await perform(client, removalOf(resources.pods, pod));
 }
 
 /** The claim keeps its spec, which its manifest could not change back. */
-function newClaim({ claim }: Gift, volume: ApiObject, former: ApiObject | null): ApiObject {
+function newClaim({ claim }: Gift, volume: VolumeObject, former: ClaimObject | null): ApiObject {
   const { accessModes, storageClass, capacity } = factsOf(volume);
   const fitting = {
     accessModes,
     storageClassName: storageClass,
     resources: { requests: { storage: capacity } },
   };
-  const { volumeName: _, ...spec } = objectAt(former, 'spec');
+  const { volumeName: _, ...spec } = former?.spec ?? {};
   const { labels, ownerReferences } = former?.metadata ?? {};
-  const annotations = Object.entries(objectAt(former, 'metadata', 'annotations')).filter(
+  const annotations = Object.entries(former?.metadata.annotations ?? {}).filter(
     ([key]) => !/^(pv|volume|volume\.beta)\.kubernetes\.io\/|^trivet\/restore/.test(key),
   );
   const metadata = { ...claim, labels, ownerReferences, annotations: Object.fromEntries(annotations) };

@@ -2,8 +2,7 @@
  * Decides what a node does with a volume that it has on a disk. No step erases anything
  * (docs/decisions/storage.md). Pure.
  */
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { isSet, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ClaimObject, VolumeObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { claimOf, volumeSpecOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
 import { isLocalVolume, isLost, nodeOfVolume } from '../../../kubernetes/controllers/volumes/local-state.ts';
 import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
@@ -17,15 +16,15 @@ export type Place = Pick<VolumeLabel, 'node' | 'clusterName' | 'lineage' | 'gene
 export type EntryStep =
   | { readonly kind: 'none' }
   /** The volume is this node's, so its label follows the PersistentVolume. */
-  | { readonly kind: 'label'; readonly volume: ApiObject }
+  | { readonly kind: 'label'; readonly volume: VolumeObject }
   /** From now on, only an operator gives the files to a claim. */
   | { readonly kind: 'mark'; readonly label: VolumeLabel }
   /** The volume becomes this node's, unless the node `from` has it too. */
-  | { readonly kind: 'take'; readonly volume: ApiObject; readonly from: string }
+  | { readonly kind: 'take'; readonly volume: VolumeObject; readonly from: string }
   /** The node `from` has offered an older clone of these files. */
   | {
       readonly kind: 'outbid';
-      readonly volume: ApiObject;
+      readonly volume: VolumeObject;
       readonly from: string;
       readonly label: VolumeLabel;
     }
@@ -35,7 +34,7 @@ export type EntryStep =
 const none = { kind: 'none' } as const;
 
 /** @param volume the PersistentVolume with the entry's name */
-export function planEntry(entry: Entry, volume: ApiObject | null, here: Place): EntryStep {
+export function planEntry(entry: Entry, volume: VolumeObject | null, here: Place): EntryStep {
   const { label, folder, copy } = entry;
   const mark = (state: VolumeLabel['state']): EntryStep =>
     label === null || label.state === state ? none : { kind: 'mark', label: { ...label, state } };
@@ -61,13 +60,13 @@ export function planEntry(entry: Entry, volume: ApiObject | null, here: Place): 
 }
 
 /** Returns the node on which the PersistentVolume expects these files; '' if it does not know them. */
-function holderOf({ folder, copy }: Entry, volume: ApiObject): string {
+function holderOf({ folder, copy }: Entry, volume: VolumeObject): string {
   if (folder === 'claims') return isLocalVolume(volume) ? nodeOfVolume(volume) : '';
   return recordOf(volume)?.copies.find(({ id }) => id === copy?.id)?.node ?? '';
 }
 
 /** Whether a PersistentVolume counts on these files. It may also be one that a user has made for the path. */
-export function isNeeded(entry: Entry, volumes: readonly ApiObject[], node: string): boolean {
+export function isNeeded(entry: Entry, volumes: readonly VolumeObject[], node: string): boolean {
   const suffix = `/${entry.folder}/${entry.name}/`;
   return (
     !entry.isHidden &&
@@ -83,17 +82,15 @@ export function isNeeded(entry: Entry, volumes: readonly ApiObject[], node: stri
   );
 }
 
-export function stateOf(volume: ApiObject): VolumeLabel['state'] {
-  return claimOf(volume) === null || stringAt(volume, 'status', 'phase') === 'Released'
-    ? 'released'
-    : 'claimed';
+export function stateOf(volume: VolumeObject): VolumeLabel['state'] {
+  return claimOf(volume) === null || volume.status?.phase === 'Released' ? 'released' : 'claimed';
 }
 
 /** Whether a claim, which may not exist yet, can still get the volume with this name. */
-export function isWaiting(claim: ApiObject | null, volumeName: string): boolean {
+export function isWaiting(claim: ClaimObject | null, volumeName: string): boolean {
   return (
-    ['', volumeName].includes(stringAt(claim, 'spec', 'volumeName')) &&
-    !isSet(claim, 'metadata', 'deletionTimestamp') &&
+    ['', volumeName].includes(claim?.spec?.volumeName ?? '') &&
+    claim?.metadata.deletionTimestamp === undefined &&
     restoreIdOf(claim) === ''
   );
 }

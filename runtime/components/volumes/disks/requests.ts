@@ -5,7 +5,6 @@ import { AdminRefusal } from '../../../admin/server.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { within } from '../../../base/within.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { isSet, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform, removalOf } from '../../../kubernetes/client/writes.ts';
 import { claimOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
@@ -63,12 +62,12 @@ export async function bringBack(node: DiskNode, params: unknown): Promise<Accept
   if ('metadata' in source && isLost(source))
     throw refusal(`No node has the files of ${id}: connect its disk.`);
   const home = await client.find({ ...resources.namespaces, namespace: '', name: namespace });
-  if (home === null || isSet(home.metadata, 'deletionTimestamp'))
+  if (home === null || home.metadata.deletionTimestamp !== undefined)
     throw refusal(`The namespace ${namespace} is gone: create it, or name another PVC with --as.`);
   const claim = await client.find({ ...resources.persistentVolumeClaims, namespace, name });
   if (restoreIdOf(claim) || replacementIdOf(claim))
     throw refusal(`${title} is being restored or moved: wait, or name another PVC with --as.`);
-  const present = stringAt(claim, 'spec', 'volumeName');
+  const present = claim?.spec?.volumeName ?? '';
   const kept = `Its former volume ${present} stays until you erase it.`;
   if (present !== '' && !mayReplace) {
     const cost = `${title} exists. Its pods are deleted, and it is created again with the data of ${id}.`;
@@ -137,7 +136,7 @@ async function findSource(node: DiskNode, id: string): Promise<StoredVolume | Ap
     throw refusal(`${id} belongs to the PVC ${claimTitle(claim)}.`);
   if (!isLocalVolume(volume) && recordOf(volume) === null)
     throw refusal(`Trivet has not created ${id}: change it with kubectl.`);
-  if (isSet(volume.metadata, 'deletionTimestamp'))
+  if (volume.metadata.deletionTimestamp !== undefined)
     throw refusal(`${id} is being deleted. When its node has done that, "trivet volumes" shows a new ID.`);
   return volume;
 }

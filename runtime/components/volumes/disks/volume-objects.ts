@@ -1,7 +1,6 @@
 /** Makes and changes the PersistentVolumes of files that a node has found on its disks. Pure. */
 
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { objectAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ApiObject, VolumeObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { movedFromAnnotation } from '../../../kubernetes/api/objects/replication-annotation.ts';
 import type { ObjectReference } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import {
@@ -53,7 +52,7 @@ export function volumeOf(facts: VolumeFacts, node: string, record: VolumeRecord 
 /** The record has no origin, so the volume starts only when its copies were compared. */
 export function recordOfCopy(
   { id, record, bytes }: NonNullable<Entry['copy']>,
-  { node, mayBeBlank, volumes }: { node: string; mayBeBlank: boolean; volumes: readonly ApiObject[] },
+  { node, mayBeBlank, volumes }: { node: string; mayBeBlank: boolean; volumes: readonly VolumeObject[] },
 ): VolumeRecord {
   const minor = freeMinor(
     new Set(volumes.map((volume) => recordOf(volume)?.minor)),
@@ -72,20 +71,20 @@ export function recordOfCopy(
   };
 }
 
-export function withNode(volume: ApiObject, from: string, to: string): ApiObject {
+export function withNode(volume: VolumeObject, from: string, to: string): ApiObject {
   const record = recordOf(volume);
   if (record !== null) return withRecord(volume, withNames(record, from, to));
   const moved = withSpec(volume, { nodeAffinity: affinityTo(to) });
   return withAnnotations(moved, { [movedFromAnnotation]: from, [dataAnnotation]: 'present' });
 }
 
-export function asReleased(volume: ApiObject): ApiObject {
-  const claimRef = { ...objectAt(volume, 'spec', 'claimRef'), uid: noClaim };
+export function asReleased(volume: VolumeObject): ApiObject {
+  const claimRef = { ...volume.spec?.claimRef, uid: noClaim };
   return withSpec(volume, { claimRef, persistentVolumeReclaimPolicy: 'Retain' });
 }
 
-export function withSpec(volume: ApiObject, changes: object): ApiObject {
-  return { ...volume, spec: { ...objectAt(volume, 'spec'), ...changes } };
+export function withSpec(volume: VolumeObject, changes: object): ApiObject {
+  return { ...volume, spec: { ...volume.spec, ...changes } };
 }
 
 export function referenceTo({ namespace, name }: { namespace: string; name: string }) {

@@ -1,7 +1,5 @@
 /** The annotations of claims whose class or size Trivet chooses (`components/storage/`). Pure. */
-
-import type { PersistentVolumeClaim } from '../schemas/generated/types/api-core-v1.ts';
-import type { ApiObject, ObjectLike } from './object-bytes.ts';
+import type { ApiObject, ClaimObject } from './object-bytes.ts';
 
 /**
  * `pending`: the claim was created without a class at a site that may fail over, and gets one soon.
@@ -11,16 +9,16 @@ export const choiceAnnotation = 'trivet/class-choice';
 /** `true`: a replicated volume grows before it is full. The claim's request stays, so nothing drifts. */
 export const growAnnotation = 'trivet/grow';
 
-export function withPendingClass(claim: ObjectLike<PersistentVolumeClaim>): ApiObject {
+export function withPendingClass(claim: ClaimObject): ApiObject {
   const annotations = { ...claim.metadata.annotations, [choiceAnnotation]: 'pending' };
   return { ...claim, metadata: { ...claim.metadata, annotations } };
 }
 
-export function awaitsClass(claim: ObjectLike<PersistentVolumeClaim>): boolean {
+export function awaitsClass(claim: ClaimObject): boolean {
   const isPending = claim.metadata.annotations?.[choiceAnnotation] === 'pending';
   return isPending && claim.spec?.storageClassName === undefined;
 }
 
-export function growsByItself(claim: ObjectLike<PersistentVolumeClaim>): boolean {
+export function growsByItself(claim: ClaimObject): boolean {
   return claim.metadata.annotations?.[growAnnotation] === 'true';
 }

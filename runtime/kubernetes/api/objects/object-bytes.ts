@@ -5,6 +5,12 @@
  * a known position, and objects are sent without parsing them.
  */
 
+import type {
+  Node,
+  PersistentVolume,
+  PersistentVolumeClaim,
+  Pod,
+} from '../schemas/generated/types/api-core-v1.ts';
 import type { ObjectMeta } from '../schemas/generated/types/meta-v1.ts';
 import { parseJson, stringifyJson } from '../schemas/json-text.ts';
 import { endOfObject } from './nesting.ts';
@@ -38,6 +44,11 @@ export type Typed<Type> = Type & ApiObject;
  * and an untyped `ApiObject`, but no object whose fields have other types.
  */
 export type ObjectLike<Type> = Partial<Omit<Type, 'kind' | 'apiVersion'>> & ApiObject;
+
+export type PodObject = ObjectLike<Pod>;
+export type NodeObject = ObjectLike<Node>;
+export type ClaimObject = ObjectLike<PersistentVolumeClaim>;
+export type VolumeObject = ObjectLike<PersistentVolume>;
 
 /** `ObjectMeta`, where the fields that identify an object are never explicitly `undefined`. */
 export interface ObjectMetadata extends Readonly<ObjectMeta> {

@@ -1,5 +1,4 @@
 /** Finds objects by owner, labels or selector, without reading the other objects of their namespace. */
-
 import type { ApiObject, Typed } from '../../api/objects/object-bytes.ts';
 import { keyOf } from '../object-ref.ts';
 import type { Indexer, Lister } from './object-index.ts';

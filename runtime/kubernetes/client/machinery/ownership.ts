@@ -3,7 +3,6 @@
  * without an owner is adopted. An owned object that no longer matches the selector is released.
  * (pkg/controller/controller_ref_manager.go) Pure.
  */
-
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import type { WithMetadata } from '../../api/objects/object-state.ts';
 import { isDeleted } from '../../api/objects/object-state.ts';

@@ -1,28 +1,28 @@
 /** Reads from a pod's status whether it runs, is ready and is available. (pkg/api/v1/pod/util.go) Pure. */
-import type { ObjectLike } from '../../api/objects/object-bytes.ts';
-import type { Pod, PodCondition } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { PodObject } from '../../api/objects/object-bytes.ts';
+import type { PodCondition } from '../../api/schemas/generated/types/api-core-v1.ts';
 
 /** Whether all containers of the pod have ended for good. */
-export function hasEnded(pod: ObjectLike<Pod>): boolean {
+export function hasEnded(pod: PodObject): boolean {
   return ['Succeeded', 'Failed'].includes(pod.status?.phase ?? '');
 }
 
 /** Whether the pod counts as a replica: it has not ended, and is not being deleted. */
-export function isActive(pod: ObjectLike<Pod>): boolean {
+export function isActive(pod: PodObject): boolean {
   return !hasEnded(pod) && pod.metadata.deletionTimestamp === undefined;
 }
 
 /** Returns '' until the pod is bound to a node. */
-export function nodeOf(pod: ObjectLike<Pod>): string {
+export function nodeOf(pod: PodObject): string {
   return pod.spec?.nodeName ?? '';
 }
 
-export function isReady(pod: ObjectLike<Pod>): boolean {
+export function isReady(pod: PodObject): boolean {
   return readyCondition(pod)?.status === 'True';
 }
 
 /** When the pod became ready, in milliseconds since 1970; null if it is not ready. */
-export function readySinceMilliseconds(pod: ObjectLike<Pod>): number | null {
+export function readySinceMilliseconds(pod: PodObject): number | null {
   const condition = readyCondition(pod);
   return condition?.status === 'True' ? Date.parse(condition.lastTransitionTime ?? '') || 0 : null;
 }
@@ -30,7 +30,7 @@ export function readySinceMilliseconds(pod: ObjectLike<Pod>): number | null {
 /**
  * When the pod stopped being ready, in milliseconds since 1970; null if it is ready, or the time is unknown.
  */
-export function notReadySinceMilliseconds(pod: ObjectLike<Pod>): number | null {
+export function notReadySinceMilliseconds(pod: PodObject): number | null {
   const condition = readyCondition(pod);
   return condition?.status === 'False' ? Date.parse(condition.lastTransitionTime ?? '') || null : null;
 }
@@ -40,7 +40,7 @@ export function notReadySinceMilliseconds(pod: ObjectLike<Pod>): number | null {
  * available now; null if it is not ready.
  */
 export function availableInMilliseconds(
-  pod: ObjectLike<Pod>,
+  pod: PodObject,
   minReadySeconds: number,
   nowMilliseconds: number,
 ): number | null {
@@ -50,7 +50,7 @@ export function availableInMilliseconds(
 
 /** Milliseconds until the next ready pod becomes available; null if none is waiting. */
 export function nextAvailableInMilliseconds(
-  pods: readonly ObjectLike<Pod>[],
+  pods: readonly PodObject[],
   minReadySeconds: number,
   nowMilliseconds: number,
 ): number | null {
@@ -60,6 +60,6 @@ export function nextAvailableInMilliseconds(
   return delays.length === 0 ? null : Math.min(...delays);
 }
 
-function readyCondition(pod: ObjectLike<Pod>): PodCondition | undefined {
+function readyCondition(pod: PodObject): PodCondition | undefined {
   return pod.status?.conditions?.find(({ type }) => type === 'Ready');
 }

@@ -3,7 +3,6 @@
  * and endpoints. If there is no problem, the caller sends a request to the server behind the APIService.
  * (k8s.io/kube-aggregator/pkg/controllers/status/remote) Pure.
  */
-
 import type { ObjectLike } from '../../api/objects/object-bytes.ts';
 import type { Service } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { EndpointSlice } from '../../api/schemas/generated/types/api-discovery-v1.ts';

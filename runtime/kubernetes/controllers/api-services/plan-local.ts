@@ -3,7 +3,6 @@
  * CustomResourceDefinitions. APIServices that a user created are not changed.
  * (k8s.io/kube-aggregator/pkg/controllers/autoregister, pkg/controlplane/controller/crdregistration) Pure.
  */
-
 import { isDeepStrictEqual } from 'node:util';
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import type { CustomResourceDefinition } from '../../api/schemas/generated/types/apiextensions-v1.ts';

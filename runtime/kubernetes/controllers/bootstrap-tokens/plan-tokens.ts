@@ -4,7 +4,6 @@
  * ConfigMap before it can trust the server. (pkg/controller/bootstrap; k8s.io/cluster-bootstrap/token/jws)
  * Pure.
  */
-
 import { createHmac } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import type { ObjectLike } from '../../api/objects/object-bytes.ts';

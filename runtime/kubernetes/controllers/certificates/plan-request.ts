@@ -4,7 +4,6 @@
  * signed, or refused if they do not fit their signer. Old requests are deleted. (pkg/controller/certificates:
  * approver, signer, cleaner; pkg/apis/certificates/helpers.go) Pure.
  */
-
 import type { ObjectLike } from '../../api/objects/object-bytes.ts';
 import { hasCondition } from '../../api/objects/object-state.ts';
 import type {

@@ -1,5 +1,4 @@
 /** Approves and signs requests for certificates, and deletes old ones. */
-
 import { X509Certificate } from 'node:crypto';
 import { timeOf } from '../../../base/clock.ts';
 import type { ObjectLike } from '../../api/objects/object-bytes.ts';

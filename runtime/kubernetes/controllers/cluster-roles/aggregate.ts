@@ -2,7 +2,6 @@
  * Keeps the rules of aggregated ClusterRoles, such as admin, edit and view, up to date. An aggregated role
  * gets the rules of every role that its selectors match. (pkg/controller/clusterroleaggregation)
  */
-
 import { isDeepStrictEqual } from 'node:util';
 import type { ObjectLike } from '../../api/objects/object-bytes.ts';
 import type { ClusterRole } from '../../api/schemas/generated/types/api-rbac-v1.ts';

@@ -1,8 +1,7 @@
 /** Finds the CSI volumes that the pods of each node need, and names their VolumeAttachments. Pure. */
 
 import { createHash } from 'node:crypto';
-import type { ObjectLike } from '../../api/objects/object-bytes.ts';
-import type { Node, PersistentVolume, Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { NodeObject, ObjectLike, PodObject, VolumeObject } from '../../api/objects/object-bytes.ts';
 import type { VolumeAttachment } from '../../api/schemas/generated/types/api-storage-v1.ts';
 import type { Informers } from '../../client/machinery/informers.ts';
 import { hasEnded } from '../../client/machinery/pod-state.ts';
@@ -22,8 +21,8 @@ export interface Demand {
   /** The name of the VolumeAttachment. */
   readonly name: string;
   readonly node: string;
-  readonly volume: ObjectLike<PersistentVolume>;
-  readonly pods: readonly ObjectLike<Pod>[];
+  readonly volume: VolumeObject;
+  readonly pods: readonly PodObject[];
 }
 
 export function csiInformers(informers: Informers) {
@@ -59,16 +58,13 @@ export function demandsOf({ pods, claims, volumes }: Omit<CsiObjects, 'drivers'>
 }
 
 /** An attached disk may name no file system. Its node lists it, unlike a share without attachments. */
-export function isDriverDisk(
-  volume: ObjectLike<PersistentVolume> | null,
-  node: ObjectLike<Node> | null,
-): boolean {
+export function isDriverDisk(volume: VolumeObject | null, node: NodeObject | null): boolean {
   if (volume === null || allowsManyNodes(volume)) return false;
   return isExclusiveDisk(volume) || (node?.status?.volumesInUse ?? []).includes(uniqueNameOf(volume));
 }
 
 /** The volume's name in the status of a Node. Several PersistentVolumes can share it. */
-export function uniqueNameOf(volume: ObjectLike<PersistentVolume>): string {
+export function uniqueNameOf(volume: VolumeObject): string {
   return volumeNameOf({ driver: driverOf(volume), handle: volume.spec?.csi?.volumeHandle ?? '' });
 }
 

@@ -3,11 +3,9 @@
  * but durations are in the API, so a new leader continues where the last one stopped.
  * docs/decisions/storage.md has the reasons. (pkg/controller/volume/attachdetach) Pure.
  */
-
 import { isDeepStrictEqual } from 'node:util';
-import type { ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { NodeObject, ObjectLike, PodObject } from '../../api/objects/object-bytes.ts';
 import { hasCondition, isDeleted } from '../../api/objects/object-state.ts';
-import type { Node, Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { VolumeAttachment } from '../../api/schemas/generated/types/api-storage-v1.ts';
 import type { EventText } from '../../client/machinery/record-events.ts';
 import { keyOf, refIn, resources } from '../../client/object-ref.ts';
@@ -34,7 +32,7 @@ export interface ObservedAttachments extends CsiObjects {
 export interface AttachmentPlan {
   /** A failed write ends only its own sequence. */
   readonly sequences: readonly (readonly Write[])[];
-  readonly events: readonly { readonly pod: ObjectLike<Pod>; readonly event: EventText }[];
+  readonly events: readonly { readonly pod: PodObject; readonly event: EventText }[];
 }
 
 /** A node that is not ready gets this time to unmount a shared volume whose pods are gone. */
@@ -107,7 +105,7 @@ function planNode(
 function mayDetach(
   seen: ObservedAttachments,
   attachment: ObjectLike<VolumeAttachment>,
-  node: ObjectLike<Node> | null,
+  node: NodeObject | null,
 ): boolean {
   if (node === null || isOutOfService(node)) return true;
   // The pod was faster than the CSIDriver object, and no attacher will ever answer.
@@ -136,10 +134,10 @@ function creationOf({ name, node, volume }: Demand): Write {
   return { kind: 'create', of: resources.volumeAttachments, object };
 }
 
-function isManaged(node: ObjectLike<Node> | null): boolean {
+function isManaged(node: NodeObject | null): boolean {
   return node?.metadata.annotations?.[managedAnnotation] !== undefined;
 }
 
-function isPending(pod: ObjectLike<Pod>): boolean {
+function isPending(pod: PodObject): boolean {
   return pod.status?.phase === 'Pending';
 }

@@ -2,15 +2,9 @@
  * Makes the pods of a DaemonSet. The scheduler binds each of them to the node that its affinity names.
  * (pkg/controller/daemon/util) Pure.
  */
-
-import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, ObjectLike, PodObject } from '../../api/objects/object-bytes.ts';
 import type { DaemonSet } from '../../api/schemas/generated/types/api-apps-v1.ts';
-import type {
-  Pod,
-  PodSpec,
-  PodTemplateSpec,
-  Toleration,
-} from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { PodSpec, PodTemplateSpec, Toleration } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { podOf } from '../workloads/make-pods.ts';
 import { withLabel } from '../workloads/pod-template.ts';
 import { revisionLabel } from '../workloads/revisions.ts';
@@ -62,7 +56,7 @@ function withNode(spec: PodSpec, nodeName: string): PodSpec {
 }
 
 /** The node on which the pod runs, or to which it will be bound; '' if there is none. */
-export function nodeOf(pod: ObjectLike<Pod>): string {
+export function nodeOf(pod: PodObject): string {
   const bound = pod.spec?.nodeName ?? '';
   if (bound !== '') return bound;
   const required = pod.spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;

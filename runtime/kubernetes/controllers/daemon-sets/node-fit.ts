@@ -4,8 +4,8 @@
  * Pure.
  */
 
-import type { ObjectLike } from '../../api/objects/object-bytes.ts';
-import type { Node, PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { NodeObject } from '../../api/objects/object-bytes.ts';
+import type { PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { isWitnessNode } from '../../api/witness-node.ts';
 import { tolerates } from '../taints/tolerates.ts';
 import { matchesTerm } from '../workloads/node-terms.ts';
@@ -17,7 +17,7 @@ import { matchesTerm } from '../workloads/node-terms.ts';
 export type Fit = 'run' | 'stay' | 'leave';
 
 /** @param spec the pod's spec, with the tolerations that `daemonSpec` adds */
-export function fitOf(spec: PodSpec, node: ObjectLike<Node>): Fit {
+export function fitOf(spec: PodSpec, node: NodeObject): Fit {
   const { nodeName = '', nodeSelector = {}, affinity, tolerations = [] } = spec;
   const { name = '', labels = {} } = node.metadata;
   // A pod that tolerates every taint would wait there for ever.

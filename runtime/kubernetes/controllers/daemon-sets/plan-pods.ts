@@ -2,9 +2,8 @@
  * Decides which pods of a DaemonSet to create and delete. Each node that fits gets one pod. Old pods are
  * replaced step by step. (pkg/controller/daemon: daemon_controller.go, update.go) Pure.
  */
-import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, PodObject } from '../../api/objects/object-bytes.ts';
 import type { DaemonSetSpec } from '../../api/schemas/generated/types/api-apps-v1.ts';
-import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { availableInMilliseconds, hasEnded, isReady } from '../../client/machinery/pod-state.ts';
 import { amountOf } from '../workloads/amounts.ts';
 import { revisionLabel } from '../workloads/revisions.ts';
@@ -17,7 +16,7 @@ export interface DaemonFacts {
   readonly hash: string;
   readonly fits: ReadonlyMap<string, Fit>;
   /** All pods of the DaemonSet, including those that have ended or are being deleted. */
-  readonly pods: readonly ObjectLike<Pod>[];
+  readonly pods: readonly PodObject[];
   /** For nodes whose last pods failed: the earliest time at which a failed pod may be replaced. */
   readonly waitUntilMilliseconds: ReadonlyMap<string, number>;
   readonly nowMilliseconds: number;
@@ -43,9 +42,7 @@ export function planDaemonPods(facts: DaemonFacts): PodChanges {
 }
 
 /** Groups the pods by the names of their nodes. The oldest pod of a node comes first. */
-export function podsByNode(
-  pods: readonly ObjectLike<Pod>[],
-): ReadonlyMap<string, readonly ObjectLike<Pod>[]> {
+export function podsByNode(pods: readonly PodObject[]): ReadonlyMap<string, readonly PodObject[]> {
   const age = ({ metadata }: ApiObject): string => `${metadata.creationTimestamp ?? ''} ${metadata.name}`;
   return Map.groupBy(
     pods.toSorted((a, b) => (age(a) < age(b) ? -1 : 1)),
@@ -133,14 +130,14 @@ function livingByNode(facts: DaemonFacts) {
   });
 }
 
-function splitPods({ hash }: DaemonFacts, pods: readonly ObjectLike<Pod>[]) {
+function splitPods({ hash }: DaemonFacts, pods: readonly PodObject[]) {
   return {
     next: pods.filter((pod) => isUpdated(pod, hash)),
     old: pods.filter((pod) => !isUpdated(pod, hash)),
   };
 }
 
-function isAvailable({ spec, nowMilliseconds }: DaemonFacts, pod: ObjectLike<Pod>): boolean {
+function isAvailable({ spec, nowMilliseconds }: DaemonFacts, pod: PodObject): boolean {
   return availableInMilliseconds(pod, spec.minReadySeconds ?? 0, nowMilliseconds) === 0;
 }
 

@@ -2,9 +2,8 @@
  * The controller for the pods of DaemonSets. `plan-daemon-set.ts` decides which pods to create and delete.
  */
 
-import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, NodeObject, ObjectLike, PodObject } from '../../api/objects/object-bytes.ts';
 import type { DaemonSet } from '../../api/schemas/generated/types/api-apps-v1.ts';
-import type { Node, Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { ApiError } from '../../api/status.ts';
 import { isSame } from '../../apiserver/kinds/meta/field-checks.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
@@ -128,7 +127,7 @@ export function runDaemonSets(context: ControllerContext): void {
  * labels and taints matter.
  */
 function isRelevant({ old, next }: Change): boolean {
-  const partsOf = ({ metadata, spec }: ObjectLike<Node>) => [metadata.labels ?? {}, spec?.taints ?? []];
+  const partsOf = ({ metadata, spec }: NodeObject) => [metadata.labels ?? {}, spec?.taints ?? []];
   return old === null || next === null || !isSame(partsOf(old), partsOf(next));
 }
 
@@ -147,7 +146,7 @@ function againAfter({ set, pods, waitUntilMilliseconds, nowMilliseconds }: Obser
   return all.length === 0 ? null : Math.min(...all);
 }
 
-function endedEvent(pod: ObjectLike<Pod>): EventText {
+function endedEvent(pod: PodObject): EventText {
   const { namespace, name } = pod.metadata;
   const ref = `daemon pod ${namespace}/${name} on node ${nodeOf(pod)}`;
   return pod.status?.phase === 'Failed'

@@ -4,11 +4,10 @@
  * Pure.
  */
 import { isIPv6 } from 'node:net';
-import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, ObjectLike, PodObject } from '../../api/objects/object-bytes.ts';
 import type {
   Container,
   ObjectReference,
-  Pod,
   Service,
   ServicePort,
 } from '../../api/schemas/generated/types/api-core-v1.ts';
@@ -63,7 +62,7 @@ export function familiesOf(service: ObjectLike<Service>): readonly Family[] {
 /** Leaves out pods that have ended, those of `trivet run`, and pods without an address of this family. */
 export function podEndpoints(
   service: ApiObject,
-  pods: readonly ObjectLike<Pod>[],
+  pods: readonly PodObject[],
   family: Family,
 ): readonly PodEndpoint[] {
   return pods
@@ -74,7 +73,7 @@ export function podEndpoints(
     });
 }
 
-function endpointOf(service: ApiObject, object: ObjectLike<Pod>, address: string): PodEndpoint {
+function endpointOf(service: ApiObject, object: PodObject, address: string): PodEndpoint {
   const { metadata = {}, spec } = object;
   const { namespace, name, uid } = metadata;
   const hasName = (spec?.hostname ?? '') !== '' && spec?.subdomain === service.metadata.name;
@@ -89,7 +88,7 @@ function endpointOf(service: ApiObject, object: ObjectLike<Pod>, address: string
   };
 }
 
-function addressesOf({ status }: ObjectLike<Pod>): readonly string[] {
+function addressesOf({ status }: PodObject): readonly string[] {
   const all = (status?.podIPs ?? []).flatMap(({ ip }) => (ip ? [ip] : []));
   return all.length === 0 && status?.podIP ? [status.podIP] : all;
 }
@@ -98,7 +97,7 @@ function addressesOf({ status }: ObjectLike<Pod>): readonly string[] {
  * Returns the ports of the Service that this pod serves. A named target port can have a different number in
  * each pod. A pod that has no port of that name does not serve the Service's port.
  */
-function portsOf(service: ObjectLike<Service>, pod: ObjectLike<Pod>): readonly PodPort[] {
+function portsOf(service: ObjectLike<Service>, pod: PodObject): readonly PodPort[] {
   const { ports = [] } = service.spec ?? {};
   return ports.flatMap((port) => {
     const number = targetOf(port, pod);
@@ -108,10 +107,7 @@ function portsOf(service: ObjectLike<Service>, pod: ObjectLike<Pod>): readonly P
   });
 }
 
-function targetOf(
-  { port, targetPort, protocol = 'TCP' }: ServicePort,
-  { spec }: ObjectLike<Pod>,
-): number | null {
+function targetOf({ port, targetPort, protocol = 'TCP' }: ServicePort, { spec }: PodObject): number | null {
   if (typeof targetPort !== 'string') return targetPort || port;
   const sidecars = (spec?.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always');
   const found = [...(spec?.containers ?? []), ...sidecars]

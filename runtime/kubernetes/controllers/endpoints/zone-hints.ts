@@ -2,11 +2,9 @@
  * Distributes the ready endpoints of a Service with `service.kubernetes.io/topology-mode: Auto` over the
  * zones, in proportion to the processors of each zone. (k8s.io/endpointslice/topologycache) Pure.
  */
-
-import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, NodeObject } from '../../api/objects/object-bytes.ts';
 import { hasCondition } from '../../api/objects/object-state.ts';
 import { nanosOf } from '../../api/quantities.ts';
-import type { Node } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { Endpoint } from '../../api/schemas/generated/types/api-discovery-v1.ts';
 
 export const zoneLabel = 'topology.kubernetes.io/zone';
@@ -23,7 +21,7 @@ export function wantsZoneHints({ metadata }: ApiObject): boolean {
 /**
  * Returns the number of CPUs of the ready nodes in each zone. Empty if a ready node has no zone or no CPU.
  */
-export function processorsByZone(nodes: readonly ObjectLike<Node>[]): ReadonlyMap<string, number> {
+export function processorsByZone(nodes: readonly NodeObject[]): ReadonlyMap<string, number> {
   const sums = new Map<string, number>();
   for (const node of nodes.filter((one) => hasCondition(one, 'Ready'))) {
     const zone = node.metadata.labels?.[zoneLabel] ?? '';

@@ -4,7 +4,6 @@
  * contain an owner, the owner's dependents must be checked, and the caller asks the server for the owner. The
  * graph uses no clock and sends no requests.
  */
-
 import { isDeepStrictEqual } from 'node:util';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { isDeleted } from '../../api/objects/object-state.ts';

@@ -1,7 +1,6 @@
 /** Decides whether a job has failed or succeeded, and why. (pkg/controller/job/job_controller.go) Pure. */
-import type { ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { PodObject } from '../../api/objects/object-bytes.ts';
 import type { JobSpec, JobStatus } from '../../api/schemas/generated/types/api-batch-v1.ts';
-import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { PodCounts } from './count-pods.ts';
 import { decideFailure } from './failure-rules.ts';
 import { IndexSet } from './index-set.ts';
@@ -17,9 +16,9 @@ export interface JobDecision {
   readonly spec: Partial<JobSpec>;
   readonly status: JobStatus;
   readonly counts: PodCounts;
-  readonly pods: readonly ObjectLike<Pod>[];
+  readonly pods: readonly PodObject[];
   /** The pods that have not ended, and are not being deleted. */
-  readonly active: readonly ObjectLike<Pod>[];
+  readonly active: readonly PodObject[];
   readonly nowMilliseconds: number;
 }
 
@@ -82,11 +81,7 @@ function findFailure({
  * Whether the pods have restarted too often. This applies only to pods with `restartPolicy: OnFailure`, which
  * do not end when they fail.
  */
-function hasTooManyRestarts(
-  spec: Partial<JobSpec>,
-  active: readonly ObjectLike<Pod>[],
-  limit: number,
-): boolean {
+function hasTooManyRestarts(spec: Partial<JobSpec>, active: readonly PodObject[], limit: number): boolean {
   if (spec.template?.spec?.restartPolicy !== 'OnFailure') return false;
   const running = active.filter((pod) => ['Running', 'Pending'].includes(pod.status?.phase ?? ''));
   const restarts = running.reduce((sum, pod) => sum + restartsOf(pod), 0);

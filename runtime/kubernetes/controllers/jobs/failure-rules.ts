@@ -2,14 +2,14 @@
  * Applies `podFailurePolicy`: finds the rule for a failed pod. (pkg/controller/job/pod_failure_policy.go)
  * Pure.
  */
-import type { ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { PodObject } from '../../api/objects/object-bytes.ts';
 import type {
   JobSpec,
   PodFailurePolicyOnExitCodesRequirement,
   PodFailurePolicyOnPodConditionsPattern,
   PodFailurePolicyRule,
 } from '../../api/schemas/generated/types/api-batch-v1.ts';
-import type { ContainerStatus, Pod, PodCondition } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { ContainerStatus, PodCondition } from '../../api/schemas/generated/types/api-core-v1.ts';
 
 export interface FailureVerdict {
   readonly action: 'Count' | 'FailIndex' | 'FailJob' | 'Ignore';
@@ -21,7 +21,7 @@ export interface FailureVerdict {
  * Decides whether and how the failure of a pod counts. The first rule that matches decides. If no rule
  * matches, the failure counts as usual.
  */
-export function decideFailure(pod: ObjectLike<Pod>, { podFailurePolicy }: Partial<JobSpec>): FailureVerdict {
+export function decideFailure(pod: PodObject, { podFailurePolicy }: Partial<JobSpec>): FailureVerdict {
   for (const [index, rule] of (podFailurePolicy?.rules ?? []).entries()) {
     const what = matchRule(pod, rule);
     if (what === null) continue;
@@ -32,10 +32,7 @@ export function decideFailure(pod: ObjectLike<Pod>, { podFailurePolicy }: Partia
 }
 
 /** Returns the words that describe the match; null if the rule does not match. */
-function matchRule(
-  pod: ObjectLike<Pod>,
-  { onExitCodes, onPodConditions }: PodFailurePolicyRule,
-): string | null {
+function matchRule(pod: PodObject, { onExitCodes, onPodConditions }: PodFailurePolicyRule): string | null {
   const { namespace = '', name = '' } = pod.metadata;
   if (onExitCodes) {
     const container = findByExitCode(pod, onExitCodes);
@@ -48,7 +45,7 @@ function matchRule(
 }
 
 function findByExitCode(
-  pod: ObjectLike<Pod>,
+  pod: PodObject,
   { containerName, operator, values }: PodFailurePolicyOnExitCodesRequirement,
 ): ContainerStatus | undefined {
   const statuses = [...(pod.status?.containerStatuses ?? []), ...(pod.status?.initContainerStatuses ?? [])];
@@ -61,7 +58,7 @@ function findByExitCode(
 }
 
 function findCondition(
-  pod: ObjectLike<Pod>,
+  pod: PodObject,
   patterns: readonly PodFailurePolicyOnPodConditionsPattern[],
 ): PodCondition | undefined {
   const conditions = pod.status?.conditions ?? [];

@@ -1,8 +1,7 @@
 /** Describes the pods of a job: how they are made, and how they ended. (pkg/controller/job) Pure. */
-
-import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, ObjectLike, PodObject } from '../../api/objects/object-bytes.ts';
 import type { Job, JobSpec } from '../../api/schemas/generated/types/api-batch-v1.ts';
-import type { Container, Pod, PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { Container, PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { notReadySinceMilliseconds } from '../../client/machinery/pod-state.ts';
 import { podOf } from '../workloads/make-pods.ts';
 
@@ -19,16 +18,16 @@ export function isTracked({ metadata }: ApiObject): boolean {
 }
 
 /** The index of a pod of an indexed job. Null if the pod has no index. */
-export function indexOf(pod: ObjectLike<Pod>): number | null {
+export function indexOf(pod: PodObject): number | null {
   const text = pod.metadata.annotations?.[indexKey] ?? '';
   return /^\d{1,9}$/.test(text) ? Number(text) : null;
 }
 
-export function failuresBefore(pod: ObjectLike<Pod>): number {
+export function failuresBefore(pod: PodObject): number {
   return Number(pod.metadata.annotations?.[failureCountKey] ?? '') || 0;
 }
 
-export function hasSucceeded(pod: ObjectLike<Pod>): boolean {
+export function hasSucceeded(pod: PodObject): boolean {
   return pod.status?.phase === 'Succeeded';
 }
 
@@ -36,7 +35,7 @@ export function hasSucceeded(pod: ObjectLike<Pod>): boolean {
  * Whether the pod counts as failed. That includes a deleted pod, because it may never reach the phase
  * `Failed`, for example if its node is lost. With `podReplacementPolicy: Failed`, only the phase counts.
  */
-export function hasFailed(pod: ObjectLike<Pod>, { podReplacementPolicy }: Partial<JobSpec>): boolean {
+export function hasFailed(pod: PodObject, { podReplacementPolicy }: Partial<JobSpec>): boolean {
   if (pod.status?.phase === 'Failed') return true;
   if (podReplacementPolicy === 'Failed') return false;
   return pod.metadata.deletionTimestamp !== undefined && !hasSucceeded(pod);
@@ -47,7 +46,7 @@ export function hasFailed(pod: ObjectLike<Pod>, { podReplacementPolicy }: Partia
  * node refused to run the pod. The fallbacks are then, in this order: when the pod stopped being ready, when
  * it was deleted, and when it was created.
  */
-export function endedAtMilliseconds(pod: ObjectLike<Pod>): number {
+export function endedAtMilliseconds(pod: PodObject): number {
   const statuses = pod.status?.containerStatuses ?? [];
   const ends = statuses.map(({ state }) => Date.parse(state?.terminated?.finishedAt ?? ''));
   const known = ends.filter((end) => !Number.isNaN(end));
@@ -57,7 +56,7 @@ export function endedAtMilliseconds(pod: ObjectLike<Pod>): number {
 }
 
 /** The sum of the restarts of all containers, for pods that restart containers by themselves. */
-export function restartsOf(pod: ObjectLike<Pod>): number {
+export function restartsOf(pod: PodObject): number {
   const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
   return statuses.reduce((sum, status) => sum + status.restartCount, 0);
 }

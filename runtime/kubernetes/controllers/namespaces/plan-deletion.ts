@@ -2,7 +2,6 @@
  * Plans the deletion of a namespace. First all objects in it are deleted, then the status reports what
  * remains, and in the end the finalizer is removed. (pkg/controller/namespace/deletion) Pure.
  */
-
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import { isDeleted } from '../../api/objects/object-state.ts';
 import type { Namespace, NamespaceCondition } from '../../api/schemas/generated/types/api-core-v1.ts';

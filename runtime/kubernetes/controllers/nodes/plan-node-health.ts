@@ -2,8 +2,8 @@
  * If a node stopped responding, sets its conditions to Unknown. Deletes the Node of a member that has left
  * the cluster. Taints nodes according to their conditions. (pkg/controller/nodelifecycle) Pure.
  */
-import type { ObjectLike } from '../../api/objects/object-bytes.ts';
-import type { Node, NodeCondition, Taint } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { NodeObject } from '../../api/objects/object-bytes.ts';
+import type { NodeCondition, Taint } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { refIn, resources } from '../../client/object-ref.ts';
 import { removalOf, type Write } from '../../client/writes.ts';
 import { memberAnnotation, notReadyKey } from './node-object.ts';
@@ -11,7 +11,7 @@ import { leaseSeconds } from './plan-own-node.ts';
 
 export interface ObservedHealth {
   /** null if it was deleted */
-  readonly node: ObjectLike<Node> | null;
+  readonly node: NodeObject | null;
   /**
    * The cluster's member with the Node's name. 'none': there is no such member. 'unknown': the list of
    * members is not available now.
@@ -59,7 +59,7 @@ function isSilent({ member, silentMilliseconds }: ObservedHealth, isOfMember: bo
 const types = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure'] as const;
 
 /** @returns null if all conditions are Unknown already */
-function silentConditions(node: ObjectLike<Node>, now: string): readonly NodeCondition[] | null {
+function silentConditions(node: NodeObject, now: string): readonly NodeCondition[] | null {
   const before = conditionsOf(node);
   if (types.every((type) => before.find((one) => one.type === type)?.status === 'Unknown')) return null;
   const unknown = types.map((type): NodeCondition => {
@@ -75,7 +75,7 @@ function silentConditions(node: ObjectLike<Node>, now: string): readonly NodeCon
   return [...before.filter(({ type }) => !(types as readonly string[]).includes(type)), ...unknown];
 }
 
-function statusPatch(node: ObjectLike<Node>, conditions: readonly NodeCondition[]): Write {
+function statusPatch(node: NodeObject, conditions: readonly NodeCondition[]): Write {
   const { resourceVersion } = node.metadata;
   const body = { metadata: { resourceVersion }, status: { conditions } };
   const ref = { ...refIn(resources.nodes, node.metadata), subresource: 'status' };
@@ -99,10 +99,7 @@ const ownKeys: ReadonlySet<string> = new Set([
 ]);
 
 /** Keeps all taints whose keys are not in `ownKeys`. Added taints come last. */
-function taintPatch(
-  node: ObjectLike<Node>,
-  { now, member, hasOutage = false }: ObservedHealth,
-): readonly Write[] {
+function taintPatch(node: NodeObject, { now, member, hasOutage = false }: ObservedHealth): readonly Write[] {
   const before = node.spec?.taints ?? [];
   const wanted = taintsOf(node, typeof member === 'object' ? member : { isOnline: true }).filter(
     ({ key, effect }) => !(hasOutage && key === unreachableKey && effect === 'NoExecute'),
@@ -120,7 +117,7 @@ function taintPatch(
 }
 
 function taintsOf(
-  node: ObjectLike<Node>,
+  node: NodeObject,
   { isOnline, isOutdated }: { readonly isOnline: boolean; readonly isOutdated?: boolean },
 ): readonly Taint[] {
   const conditions = conditionsOf(node);
@@ -143,6 +140,6 @@ function taintsOf(
   ];
 }
 
-function conditionsOf(node: ObjectLike<Node>): readonly NodeCondition[] {
+function conditionsOf(node: NodeObject): readonly NodeCondition[] {
   return node.status?.conditions ?? [];
 }

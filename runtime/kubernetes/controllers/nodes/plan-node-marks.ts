@@ -5,8 +5,7 @@
 
 import * as z from 'zod';
 import { defineRecord } from '../../../base/records/record.ts';
-import type { ObjectLike } from '../../api/objects/object-bytes.ts';
-import type { Node } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { NodeObject } from '../../api/objects/object-bytes.ts';
 import { decodeFromOrNull, entryFor } from '../../client/object-records.ts';
 import { refIn, resources } from '../../client/object-ref.ts';
 import type { Write } from '../../client/writes.ts';
@@ -29,7 +28,7 @@ export const appliedMarksRecord = defineRecord({
   whenDamaged: 'useEmpty',
 });
 
-export function planNodeMarks(node: ObjectLike<Node>, wanted: NodeMarks = none): readonly Write[] {
+export function planNodeMarks(node: NodeObject, wanted: NodeMarks = none): readonly Write[] {
   const applied = decodeFromOrNull(node, appliedMarksRecord) ?? none;
   const labels = Object.keys({ ...applied.labels, ...wanted.labels })
     .filter((key) => applied.labels[key] !== wanted.labels[key])

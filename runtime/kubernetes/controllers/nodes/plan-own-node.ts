@@ -4,9 +4,9 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, NodeObject } from '../../api/objects/object-bytes.ts';
 import { hasCondition } from '../../api/objects/object-state.ts';
-import type { Node, NodeStatus } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { NodeStatus } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { canonicalQuantity } from '../../api/schemas/quantity.ts';
 import { refIn, resources } from '../../client/object-ref.ts';
 import type { Write } from '../../client/writes.ts';
@@ -29,7 +29,7 @@ export const leaseSeconds = 720;
 export interface ObservedNode {
   readonly observation: NodeObservation;
   /** null if the Node does not exist */
-  readonly node: ObjectLike<Node> | null;
+  readonly node: NodeObject | null;
   /** Whether the agent has just started, and has not found its containers yet. Default: false. */
   readonly isResuming?: boolean;
   /** Milliseconds since 1970. */
@@ -50,7 +50,7 @@ export function planOwnNode({
   return [...report(observation, node, nowMilliseconds, now), ...describe(observation, node)];
 }
 
-function isReadyInBoot(node: ObjectLike<Node>, bootId: string): boolean {
+function isReadyInBoot(node: NodeObject, bootId: string): boolean {
   return hasCondition(node, 'Ready') && (node.status?.nodeInfo?.bootID ?? '') === bootId;
 }
 
@@ -69,7 +69,7 @@ function describe(observation: NodeObservation, { metadata }: ApiObject): readon
 
 function report(
   observation: NodeObservation,
-  node: ObjectLike<Node>,
+  node: NodeObject,
   nowMilliseconds: number,
   now: string,
 ): readonly Write[] {
@@ -95,7 +95,7 @@ function report(
  * capacity stay, and become allocatable. Other resources that the machine no longer has are removed.
  */
 function resourcesOf(
-  node: ObjectLike<Node>,
+  node: NodeObject,
   field: 'capacity' | 'allocatable',
   own: Readonly<Record<string, string>>,
 ) {
@@ -123,7 +123,7 @@ function withoutTimes(status: Pick<NodeStatus, 'conditions'>) {
  * @param lease null if it does not exist
  * @param now as `metav1.MicroTime`
  */
-export function nodeLease(node: ObjectLike<Node>, lease: ApiObject | null, now: string): ApiObject {
+export function nodeLease(node: NodeObject, lease: ApiObject | null, now: string): ApiObject {
   const { name = '', uid = '' } = node.metadata;
   // The lease is deleted with its node.
   const ownerReferences = [{ apiVersion: 'v1', kind: 'Node', name, uid }];

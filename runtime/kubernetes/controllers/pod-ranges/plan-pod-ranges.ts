@@ -4,8 +4,7 @@
  */
 
 import { addressIn, readAddressRange } from '../../../base/cluster-network.ts';
-import type { ObjectLike } from '../../api/objects/object-bytes.ts';
-import type { Node } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { NodeObject } from '../../api/objects/object-bytes.ts';
 import { refIn, resources } from '../../client/object-ref.ts';
 import type { Write } from '../../client/writes.ts';
 
@@ -20,7 +19,7 @@ export interface PodNetwork {
 /** The number of IPv4 addresses that a node gets. */
 const addressesOfNode = 256;
 
-export function planPodRanges(nodes: readonly ObjectLike<Node>[], network: PodNetwork): readonly Write[] {
+export function planPodRanges(nodes: readonly NodeObject[], network: PodNetwork): readonly Write[] {
   const used = new Set(nodes.flatMap((node) => node.spec?.podCIDRs ?? []));
   const free = freeRanges(network, used);
   return nodes
@@ -33,7 +32,7 @@ export function planPodRanges(nodes: readonly ObjectLike<Node>[], network: PodNe
     });
 }
 
-function hasRanges(node: ObjectLike<Node>): boolean {
+function hasRanges(node: NodeObject): boolean {
   return (node.spec?.podCIDRs ?? []).length > 0;
 }
 

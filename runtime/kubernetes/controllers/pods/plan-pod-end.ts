@@ -3,17 +3,16 @@
  * unscheduled or on an out-of-service node. Also deletes the oldest finished pods if there are more than
  * `maxFinishedPods`. (pkg/controller/podgc) Pure.
  */
-
-import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, NodeObject, PodObject } from '../../api/objects/object-bytes.ts';
 import { hasCondition } from '../../api/objects/object-state.ts';
-import type { Node, Pod, PodCondition } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { PodCondition } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { hasEnded } from '../../client/machinery/pod-state.ts';
 import { refIn, resources } from '../../client/object-ref.ts';
 import type { Write } from '../../client/writes.ts';
 
 export interface ObservedPods {
-  readonly pods: readonly ObjectLike<Pod>[];
-  readonly nodes: readonly ObjectLike<Node>[];
+  readonly pods: readonly PodObject[];
+  readonly nodes: readonly NodeObject[];
   /**
    * Names of nodes whose pods are deleted, because the nodes have been missing for `quarantineMilliseconds`
    * (`end-pods.ts`). A node that has been missing for less time may still register.
@@ -41,7 +40,7 @@ export function planPodEnd({ pods, nodes, gone, now }: ObservedPods): readonly W
 }
 
 /** @param status written before the pod is deleted; null for none */
-function removal(pod: ObjectLike<Pod>, status: object | null): readonly Write[] {
+function removal(pod: PodObject, status: object | null): readonly Write[] {
   const ref = refIn(resources.pods, pod.metadata);
   const { uid = '' } = pod.metadata;
   const body = { metadata: { uid }, status };
@@ -52,7 +51,7 @@ function removal(pod: ObjectLike<Pod>, status: object | null): readonly Write[] 
   return [...told, { kind: 'remove', ref, options: { uid, graceSeconds: 0 } }];
 }
 
-function orphaned(pod: ObjectLike<Pod>, now: string): object | null {
+function orphaned(pod: PodObject, now: string): object | null {
   if (hasEnded(pod)) return null;
   const condition: PodCondition = {
     type: 'DisruptionTarget',
@@ -72,6 +71,6 @@ function createdAt({ metadata }: ApiObject): string {
  * Whether the node is not ready and has the taint `outOfService`. Users add this taint when no pod runs on
  * the node any more.
  */
-export function isOutOfService(node: ObjectLike<Node>): boolean {
+export function isOutOfService(node: NodeObject): boolean {
   return !hasCondition(node, 'Ready') && (node.spec?.taints ?? []).some(({ key }) => key === outOfService);
 }

@@ -2,7 +2,6 @@
  * Computes the usage of a quota as a sum over the objects in its namespace. (pkg/controller/resourcequota)
  * Pure.
  */
-
 import { isDeepStrictEqual } from 'node:util';
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import type { Quantities } from '../../api/quantities.ts';

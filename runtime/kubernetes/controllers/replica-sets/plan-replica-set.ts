@@ -4,14 +4,13 @@
  */
 
 import { timeOf } from '../../../base/clock.ts';
-import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, ObjectLike, PodObject } from '../../api/objects/object-bytes.ts';
 import { isDeleted } from '../../api/objects/object-state.ts';
 import type {
   ReplicaSet,
   ReplicaSetCondition,
   ReplicaSetStatus,
 } from '../../api/schemas/generated/types/api-apps-v1.ts';
-import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { claimOwned, isControlledBy, matcherOf } from '../../client/machinery/ownership.ts';
 import { availableInMilliseconds, hasEnded, isActive, isReady } from '../../client/machinery/pod-state.ts';
 import { isSameStatus } from '../../client/machinery/status.ts';
@@ -26,7 +25,7 @@ export interface ObservedReplicaSet {
   /** null if it was deleted */
   readonly set: ObjectLike<ReplicaSet> | null;
   /** The pods that the ReplicaSet owns or may adopt. */
-  readonly pods: readonly ObjectLike<Pod>[];
+  readonly pods: readonly PodObject[];
   /** The active pods of all ReplicaSets of the same Deployment. */
   readonly related: readonly ApiObject[];
   readonly failure: PodFailure | null;
@@ -36,7 +35,7 @@ export interface ObservedReplicaSet {
 /** Trivet's own: the pod's machine is about to restart, so its ReplicaSet starts the replacement now. */
 export const replaceFirstAnnotation = 'trivet/replace-first';
 
-export function isReplacedFirst(pod: ObjectLike<Pod>): boolean {
+export function isReplacedFirst(pod: PodObject): boolean {
   return Boolean(pod.metadata.annotations?.[replaceFirstAnnotation]);
 }
 
@@ -72,7 +71,7 @@ export function planReplicaSet({
   ];
 }
 
-function isTerminating(pod: ObjectLike<Pod>): boolean {
+function isTerminating(pod: PodObject): boolean {
   return isDeleted(pod) && !hasEnded(pod);
 }
 

@@ -2,12 +2,11 @@
  * Chooses the pods that are deleted when a ReplicaSet has too many. Pods whose deletion matters least come
  * first. (pkg/controller/controller_utils.go, ActivePodsWithRanks) Pure.
  */
-import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
-import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { ApiObject, PodObject } from '../../api/objects/object-bytes.ts';
 import { nodeOf, readySinceMilliseconds } from '../../client/machinery/pod-state.ts';
 
 export interface SurplusOptions {
-  readonly pods: readonly ObjectLike<Pod>[];
+  readonly pods: readonly PodObject[];
   /** How many of `pods` to delete. */
   readonly count: number;
   /** The active pods of all ReplicaSets of the same Deployment, including `pods`. */
@@ -33,7 +32,7 @@ const costAnnotation = 'controller.kubernetes.io/pod-deletion-cost';
  * Returns numbers that `compareRanks` compares one after the other. At the first difference, the pod with the
  * lower number is deleted first.
  */
-function ranksOf(pod: ObjectLike<Pod>, onSameNode: number, nowMilliseconds: number): readonly number[] {
+function ranksOf(pod: PodObject, onSameNode: number, nowMilliseconds: number): readonly number[] {
   const readySince = readySinceMilliseconds(pod);
   const restarts = (pod.status?.containerStatuses ?? []).map((status) => status.restartCount);
   return [

@@ -2,7 +2,6 @@
  * Writes the CA certificate of the API server into a ConfigMap in every namespace, so that pods can verify
  * the server. (pkg/controller/certificates/rootcacertpublisher)
  */
-
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import type { ConfigMap } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';

@@ -2,7 +2,6 @@
  * Creates the service account `default` in every namespace.
  * (pkg/controller/serviceaccount/serviceaccounts_controller.go)
  */
-
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { runController } from '../../client/machinery/controller.ts';

@@ -1,5 +1,4 @@
 /** Connects `plan-addresses.ts` to the API. */
-
 import { timeOf } from '../../../base/clock.ts';
 import { canonicalForm } from '../../../base/ip-address.ts';
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';

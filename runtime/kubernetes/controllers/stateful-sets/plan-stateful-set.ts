@@ -3,9 +3,8 @@
  * from the highest ordinal down. (pkg/controller/statefulset/stateful_set_control.go) Pure.
  */
 
-import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, ObjectLike, PodObject } from '../../api/objects/object-bytes.ts';
 import type { StatefulSet, StatefulSetStatus } from '../../api/schemas/generated/types/api-apps-v1.ts';
-import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { claimOwned } from '../../client/machinery/ownership.ts';
 import { availableInMilliseconds, hasEnded, isReady } from '../../client/machinery/pod-state.ts';
 import type { EventText } from '../../client/machinery/record-events.ts';
@@ -21,7 +20,7 @@ export interface ObservedStatefulSet {
   /** null if it was deleted */
   readonly set: ObjectLike<StatefulSet> | null;
   /** The pods and revisions that the StatefulSet owns or may adopt. */
-  readonly pods: readonly ObjectLike<Pod>[];
+  readonly pods: readonly PodObject[];
   readonly revisions: readonly ApiObject[];
   /** The volume claims in the namespace, by name. */
   readonly claims: ReadonlyMap<string, ApiObject>;
@@ -139,7 +138,7 @@ function planPods(facts: Facts): readonly SetAction[] {
 }
 
 /** Creates a missing pod with its claims. Deletes a pod that has ended, so that the next plan replaces it. */
-function planReplica(facts: Facts, ordinal: number, pod: ObjectLike<Pod> | null): readonly SetAction[] {
+function planReplica(facts: Facts, ordinal: number, pod: PodObject | null): readonly SetAction[] {
   const { set, claims } = facts;
   if (pod !== null) {
     if (pod.metadata.deletionTimestamp !== undefined) return [];
@@ -177,7 +176,7 @@ function created(message: string): EventText {
   return { type: 'Normal', reason: 'SuccessfulCreate', message };
 }
 
-function deletionOf(set: ObjectLike<StatefulSet>, pod: ObjectLike<Pod>): SetAction {
+function deletionOf(set: ObjectLike<StatefulSet>, pod: PodObject): SetAction {
   const message = `delete Pod ${pod.metadata.name} in StatefulSet ${set.metadata.name} successful`;
   const event: EventText = { type: 'Normal', reason: 'SuccessfulDelete', message };
   return { owner: set, write: removalOf(resources.pods, pod), event };
@@ -207,7 +206,7 @@ function planUpdate(facts: Facts): readonly SetAction[] {
   return [];
 }
 
-function isAvailable({ set, nowMilliseconds }: Facts, pod: ObjectLike<Pod>): boolean {
+function isAvailable({ set, nowMilliseconds }: Facts, pod: PodObject): boolean {
   const seconds = specOf(set).minReadySeconds ?? 0;
   return (
     pod.metadata.deletionTimestamp === undefined &&
@@ -221,8 +220,8 @@ function revisionOf({ metadata }: ApiObject): string {
 
 function statusOf(facts: Facts): StatefulSetStatus {
   const { set, pods, update, current, wanted } = facts;
-  const count = (matches: (pod: ObjectLike<Pod>) => boolean): number => pods.filter(matches).length;
-  const isLeaving = (pod: ObjectLike<Pod>): boolean => pod.metadata.deletionTimestamp !== undefined;
+  const count = (matches: (pod: PodObject) => boolean): number => pods.filter(matches).length;
+  const isLeaving = (pod: PodObject): boolean => pod.metadata.deletionTimestamp !== undefined;
   const of = ({ metadata }: ApiObject) =>
     count((pod) => !isLeaving(pod) && revisionOf(pod) === metadata.name);
   const [ready, updated] = [count((pod) => isReady(pod) && !isLeaving(pod)), of(update)];

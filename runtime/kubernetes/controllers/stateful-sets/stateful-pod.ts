@@ -2,7 +2,6 @@
  * Makes the pods and volume claims of a StatefulSet. Each pod has a name that it keeps when it is replaced.
  * (pkg/controller/statefulset/stateful_set_utils.go) Pure.
  */
-
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import type {
   ControllerRevision,

@@ -2,11 +2,10 @@
  * Decides whether another node could run the replacement of a pod. Free resources and other pods do not
  * count, because the replacement may preempt them. Pure.
  */
-
 import { devicesOfNode, devicesOfPod } from '../../api/named-devices.ts';
-import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, ObjectLike, PodObject } from '../../api/objects/object-bytes.ts';
 import type { ReplicaSet } from '../../api/schemas/generated/types/api-apps-v1.ts';
-import type { Pod, PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { fitOf } from '../daemon-sets/node-fit.ts';
 import { reaches } from '../volumes/find-volume.ts';
 
@@ -15,10 +14,10 @@ export interface ObservedPlacement {
   /** The volume that is bound to a claim. */
   readonly volumeOf: (namespace: string, claimName: string) => ApiObject | null;
   /** The workload that would replace the pod. */
-  readonly ownerOf: (pod: ObjectLike<Pod>) => ObjectLike<ReplicaSet> | null;
+  readonly ownerOf: (pod: PodObject) => ObjectLike<ReplicaSet> | null;
 }
 
-export function canMove(pod: ObjectLike<Pod>, { nodes, volumeOf, ownerOf }: ObservedPlacement): boolean {
+export function canMove(pod: PodObject, { nodes, volumeOf, ownerOf }: ObservedPlacement): boolean {
   const { spec = { containers: [] } } = pod;
   // The user may have changed the template to move the pod away.
   const template: Partial<PodSpec> = ownerOf(pod)?.spec?.template?.spec ?? {};

@@ -3,10 +3,9 @@
  * its pods also lose the condition Ready, so that Services and Deployments do not count on them.
  * (pkg/controller/tainteviction, nodelifecycle: MarkPodsNotReady) Pure.
  */
-
-import type { ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { NodeObject, PodObject } from '../../api/objects/object-bytes.ts';
 import { hasCondition } from '../../api/objects/object-state.ts';
-import type { Node, Pod, Taint } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { Taint } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { conditionPatch } from '../../client/machinery/patch-condition.ts';
 import { hasEnded, isReady } from '../../client/machinery/pod-state.ts';
 import { refIn, resources } from '../../client/object-ref.ts';
@@ -17,8 +16,8 @@ import { tolerates } from './tolerates.ts';
 
 export interface ObservedPods {
   /** Null if the node is missing. The controller in `pods/` then deletes its pods. */
-  readonly node: ObjectLike<Node> | null;
-  readonly pods: readonly ObjectLike<Pod>[];
+  readonly node: NodeObject | null;
+  readonly pods: readonly PodObject[];
   /**
    * How long ago this machine first noticed each pod on the tainted node, by the pod's UID. Contains only
    * pods that tolerate the taints for a limited time.
@@ -69,11 +68,7 @@ export function nextEvictionInMilliseconds(observed: ObservedPods): number | nul
  * How long the pod may stay on a node with these taints. Null means no limit. 0 means that the pod does not
  * tolerate one of the taints.
  */
-export function toleratedMilliseconds(
-  pod: ObjectLike<Pod>,
-  node: ObjectLike<Node>,
-  isSpared = false,
-): number | null {
+export function toleratedMilliseconds(pod: PodObject, node: NodeObject, isSpared = false): number | null {
   const tolerations = pod.spec?.tolerations ?? [];
   const limits = evictingTaints(node).map((taint) => {
     if (isSpared && healthKeys.includes(taint.key)) return null;
@@ -86,22 +81,22 @@ export function toleratedMilliseconds(
   return limited.length === 0 ? null : Math.min(...limited);
 }
 
-export function evictingTaints(node: ObjectLike<Node>): readonly Taint[] {
+export function evictingTaints(node: NodeObject): readonly Taint[] {
   return (node.spec?.taints ?? []).filter(({ effect }) => effect === 'NoExecute');
 }
 
-export function isSilent(node: ObjectLike<Node>): boolean {
+export function isSilent(node: NodeObject): boolean {
   return hasCondition(node, 'Ready', 'Unknown');
 }
 
 /** Whether taints affect the pod. Returns false for a pod that has ended or is being deleted. */
-function isAffected(pod: ObjectLike<Pod>): boolean {
+function isAffected(pod: PodObject): boolean {
   return pod.metadata.deletionTimestamp === undefined && !hasEnded(pod);
 }
 
 function leftMilliseconds(
   { node, limitedMilliseconds, spared }: ObservedPods,
-  pod: ObjectLike<Pod>,
+  pod: PodObject,
 ): number | null {
   const tolerated =
     node === null ? null : toleratedMilliseconds(pod, node, spared?.has(pod.metadata.uid ?? ''));
@@ -112,7 +107,7 @@ function leftMilliseconds(
 
 const silence = { reason: 'NodeNotReady', message: 'Node is not ready' };
 
-function evictionOf(pod: ObjectLike<Pod>, now: string): readonly Write[] {
+function evictionOf(pod: PodObject, now: string): readonly Write[] {
   const { uid = '' } = pod.metadata;
   const reason = 'DeletionByTaintManager';
   const message = 'Taint manager: deleting due to NoExecute taint';

@@ -1,8 +1,7 @@
 /** The controller that deletes pods from nodes whose taints they no longer tolerate. */
 
 import { timeOf } from '../../../base/clock.ts';
-import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
-import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { ApiObject, PodObject } from '../../api/objects/object-bytes.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { runController } from '../../client/machinery/controller.ts';
 import type { Informer } from '../../client/machinery/informer.ts';
@@ -132,7 +131,7 @@ function followPlacement({ informers }: ControllerContext) {
     const drivers = informers.of(resources.csiDrivers);
     return !drivers.hasSynced() || drivers.lister.byKey(driverOf(volume))?.spec?.attachRequired === false;
   };
-  const hasUnguardedDisk = (pod: ObjectLike<Pod>): boolean =>
+  const hasUnguardedDisk = (pod: PodObject): boolean =>
     (pod.spec?.volumes ?? [])
       .map((one) => one.persistentVolumeClaim?.claimName ?? '')
       .some((name) => isUnguarded(lookUps.volumeOf(pod.metadata.namespace ?? '', name)));

@@ -1,7 +1,6 @@
 /** The controllers that bind claims to volumes, and delete the volumes of deleted claims. */
 
-import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
-import type { PersistentVolumeClaim, Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { ApiObject, ClaimObject, PodObject } from '../../api/objects/object-bytes.ts';
 import { defaultClassFor } from '../../apiserver/admission/default-classes.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { runController } from '../../client/machinery/controller.ts';
@@ -41,10 +40,10 @@ export function runClaimBinding(context: ControllerContext): void {
     const { namespace = '', name = '' } = owner ?? {};
     return owner === null ? unboundKeys() : [keyOf({ metadata: { namespace, name } })];
   };
-  const keysOfPod = (pod: ObjectLike<Pod>): readonly string[] =>
+  const keysOfPod = (pod: PodObject): readonly string[] =>
     !pod.spec?.nodeName ? [] : claimsOf(pod).map((name) => keyOf({ metadata: { ...pod.metadata, name } }));
   const refusedAt = new WeakMap<ApiObject, number>();
-  const isRefused = (claim: ObjectLike<PersistentVolumeClaim> | null): boolean => {
+  const isRefused = (claim: ClaimObject | null): boolean => {
     if (claim === null || awaitedProvisionerOf(claim) === '' || selectedNodeOf(claim) !== '') return false;
     const since = refusedAt.get(claim) ?? clock.now();
     refusedAt.set(claim, since);
@@ -102,7 +101,7 @@ export function runClaimBinding(context: ControllerContext): void {
         { informer: volumes, keysOf: (volume) => [keyOf(volume)] },
         {
           informer: claims,
-          keysOf: (claim: ObjectLike<PersistentVolumeClaim>) => {
+          keysOf: (claim: ClaimObject) => {
             const name = claim.spec?.volumeName ?? '';
             if (name !== '') return [name];
             return volumes.lister

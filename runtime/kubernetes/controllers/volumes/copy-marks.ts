@@ -2,14 +2,9 @@
  * A clone is a claim whose `dataSource` names another claim. A snapshot is a clone that Trivet has created,
  * and that stays unchanged. `components/backup/snapshots/` fills both. Pure.
  */
-
-import type { ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { ClaimObject, VolumeObject } from '../../api/objects/object-bytes.ts';
 import { annotationOf } from '../../api/objects/object-state.ts';
 import { stringAt } from '../../api/objects/read-path.ts';
-import type {
-  PersistentVolume,
-  PersistentVolumeClaim,
-} from '../../api/schemas/generated/types/api-core-v1.ts';
 import { reboundAnnotation, restoreIdOf } from './restore-marks.ts';
 
 /** The snapshots with the same value were made together. */
@@ -39,7 +34,7 @@ export function cloneSourceOf(claim: unknown): string {
  * Whether the claim must get no empty volume, even if Trivet cannot copy its source. A restore keeps the
  * `dataSource`, but brings other files.
  */
-export function awaitsCopy(claim: ObjectLike<PersistentVolumeClaim>): boolean {
+export function awaitsCopy(claim: ClaimObject): boolean {
   const hasSource = claim.spec?.dataSource ?? claim.spec?.dataSourceRef;
   if (!hasSource || claim.spec?.volumeName) return false;
   const isRestored = claim.metadata.annotations?.[reboundAnnotation] === 'restore';
@@ -47,27 +42,27 @@ export function awaitsCopy(claim: ObjectLike<PersistentVolumeClaim>): boolean {
 }
 
 /** Returns '' unless the claim is a snapshot. */
-export function snapshotSetOf(claim: ObjectLike<PersistentVolumeClaim>): string {
+export function snapshotSetOf(claim: ClaimObject): string {
   return cloneSourceOf(claim) && (claim.metadata?.labels?.[snapshotSetLabel] ?? '');
 }
 
 /** Returns '' unless the claim is a snapshot that has its files. */
-export function snapshotTimeOf(claim: ObjectLike<PersistentVolumeClaim>): string {
+export function snapshotTimeOf(claim: ClaimObject): string {
   const isFilled = snapshotSetOf(claim) && claim.spec?.volumeName && !restoreIdOf(claim);
   return isFilled ? annotationOf(claim, snapshotTimeAnnotation) : '';
 }
 
-export function wantsSnapshots(claim: ObjectLike<PersistentVolumeClaim>): boolean {
+export function wantsSnapshots(claim: ClaimObject): boolean {
   const choice = annotationOf(claim, choiceAnnotation);
   return choice !== 'false' && snapshotSetOf(claim) === '';
 }
 
-export function isHandover(claim: ObjectLike<PersistentVolumeClaim>): boolean {
+export function isHandover(claim: ClaimObject): boolean {
   return snapshotSetOf(claim) !== '' && Boolean(claim.metadata.annotations?.[handoverAnnotation]);
 }
 
 /** Whether the snapshot of a handover has a volume whose files are of no use yet. */
-export function isBegun(claim: ObjectLike<PersistentVolumeClaim>): boolean {
+export function isBegun(claim: ClaimObject): boolean {
   const hasVolume = Boolean(claim.spec?.volumeName) && restoreIdOf(claim) === '';
   return isHandover(claim) && hasVolume && snapshotTimeOf(claim) === '';
 }
@@ -84,7 +79,7 @@ export function leftoverMark(kind: Leftover, claimUid = ''): Readonly<Record<str
   return { [leftoverAnnotation]: `${kind}/${claimUid}` };
 }
 
-export function leftoverOf(volume: ObjectLike<PersistentVolume> | null): Leftover | undefined {
+export function leftoverOf(volume: VolumeObject | null): Leftover | undefined {
   const mark = annotationOf(volume, leftoverAnnotation);
   const uid = volume?.spec?.claimRef?.uid ?? '';
   return leftoverKinds.find((kind) => uid !== '' && mark === `${kind}/${uid}`);

@@ -1,5 +1,5 @@
 /** Recognizes the classes and volumes of CSI drivers and other provisioners that users install. Pure. */
-import type { ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { ClaimObject, ObjectLike, VolumeObject } from '../../api/objects/object-bytes.ts';
 import type {
   PersistentVolume,
   PersistentVolumeClaim,
@@ -10,7 +10,7 @@ export const selectedNodeAnnotation = 'volume.kubernetes.io/selected-node';
 /** On a claim: the provisioner that has been asked for a volume. */
 export const askedAnnotation = 'volume.kubernetes.io/storage-provisioner';
 
-export function selectedNodeOf(claim: ObjectLike<PersistentVolumeClaim> | null): string {
+export function selectedNodeOf(claim: ClaimObject | null): string {
   return claim?.metadata.annotations?.[selectedNodeAnnotation] ?? '';
 }
 
@@ -19,13 +19,13 @@ export function isExternal(provisioner: string): boolean {
 }
 
 /** Returns '' unless the claim waits for an external provisioner. */
-export function awaitedProvisionerOf(claim: ObjectLike<PersistentVolumeClaim> | null): string {
+export function awaitedProvisionerOf(claim: ClaimObject | null): string {
   const provisioner = claim?.metadata.annotations?.[askedAnnotation] ?? '';
   return isExternal(provisioner) && !claim?.spec?.volumeName ? provisioner : '';
 }
 
 /** Returns '' unless the volume belongs to a CSI driver. */
-export function driverOf(volume: ObjectLike<PersistentVolume> | null): string {
+export function driverOf(volume: VolumeObject | null): string {
   return volume?.spec?.csi?.driver ?? '';
 }
 
@@ -37,7 +37,7 @@ export function allowsManyNodes(
 }
 
 /** Whether the volume is a driver's disk, which a second machine would corrupt. A network share is not. */
-export function isExclusiveDisk(volume: ObjectLike<PersistentVolume> | null): boolean {
+export function isExclusiveDisk(volume: VolumeObject | null): boolean {
   const isDisk =
     volume?.spec?.volumeMode === 'Block' ||
     /^(ext\d|xfs|btrfs|f2fs|ntfs|vfat|exfat)$/i.test(volume?.spec?.csi?.fsType ?? '');

@@ -2,13 +2,11 @@
  * Finds the volumes that a claim can get. The binding controller and the scheduler must agree on these
  * volumes. (k8s.io/component-helpers/storage/volume) Pure.
  */
-
-import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, ClaimObject, ObjectLike, VolumeObject } from '../../api/objects/object-bytes.ts';
 import { roundUpToWhole } from '../../api/quantities.ts';
 import type {
   ObjectReference,
   PersistentVolume,
-  PersistentVolumeClaim,
   PersistentVolumeClaimSpec,
   PersistentVolumeSpec,
 } from '../../api/schemas/generated/types/api-core-v1.ts';
@@ -22,10 +20,7 @@ import { replacementIdOf, restoreIdOf } from './restore-marks.ts';
 export const noProvisioner = 'kubernetes.io/no-provisioner';
 
 /** Returns the volume that is reserved for the claim, or else the free volumes that fit, smallest first. */
-export function volumesFor(
-  claim: ApiObject,
-  volumes: readonly ObjectLike<PersistentVolume>[],
-): readonly ApiObject[] {
+export function volumesFor(claim: ApiObject, volumes: readonly VolumeObject[]): readonly ApiObject[] {
   const { namespace, name, uid } = claim.metadata;
   // A restore would overwrite the files of an existing volume.
   if (restoreIdOf(claim) || replacementIdOf(claim)) return volumes.filter((one) => claimOf(one)?.uid === uid);
@@ -59,7 +54,7 @@ export function volumesFor(
 }
 
 /** Whether pods on this node can use the volume. */
-export function reaches(node: LabelledNode, volume: ObjectLike<PersistentVolume>): boolean {
+export function reaches(node: LabelledNode, volume: VolumeObject): boolean {
   const terms = volumeSpecOf(volume).nodeAffinity?.required?.nodeSelectorTerms;
   return !terms || terms.some((term) => matchesTerm(term, node));
 }
@@ -80,7 +75,7 @@ export interface Holder {
 }
 
 /** Says whose volume this is now. Never take a volume for a claim only because `claimRef` has its name. */
-export function holderOf(volume: ObjectLike<PersistentVolume> | PersistentVolume | null): Holder | null {
+export function holderOf(volume: VolumeObject | PersistentVolume | null): Holder | null {
   const { namespace = '', name, uid } = volume?.spec?.claimRef ?? {};
   if (!name) return null;
   const isReleased = ['Released', 'Failed'].includes(volume?.status?.phase ?? '');
@@ -88,22 +83,22 @@ export function holderOf(volume: ObjectLike<PersistentVolume> | PersistentVolume
 }
 
 /** A claim can name any volume, also one of another namespace. So the volume must name the claim too. */
-export function isVolumeOf(claim: ApiObject, volume: ObjectLike<PersistentVolume>): boolean {
+export function isVolumeOf(claim: ApiObject, volume: VolumeObject): boolean {
   return (
     claimSpecOf(claim).volumeName === volume.metadata.name && claimOf(volume)?.uid === claim.metadata.uid
   );
 }
 
 /** The reference as it is stored, for the code that binds. Advice needs `holderOf`. */
-export function claimOf(volume: ObjectLike<PersistentVolume>): ObjectReference | null {
+export function claimOf(volume: VolumeObject): ObjectReference | null {
   return volumeSpecOf(volume).claimRef ?? null;
 }
 
-export function claimSpecOf(claim: ObjectLike<PersistentVolumeClaim> | null): PersistentVolumeClaimSpec {
+export function claimSpecOf(claim: ClaimObject | null): PersistentVolumeClaimSpec {
   return claim?.spec ?? {};
 }
 
-export function volumeSpecOf(volume: ObjectLike<PersistentVolume>): PersistentVolumeSpec {
+export function volumeSpecOf(volume: VolumeObject): PersistentVolumeSpec {
   return volume.spec ?? {};
 }
 

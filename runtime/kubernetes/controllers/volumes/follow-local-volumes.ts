@@ -1,6 +1,5 @@
 /** The controller for `plan-local-volume.ts`. The node's side is `node/volumes/keep-local-volumes.ts`. */
-import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
-import type { PersistentVolumeClaim } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { ApiObject, ClaimObject } from '../../api/objects/object-bytes.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { runController } from '../../client/machinery/controller.ts';
 import { type EventText, eventRecorder } from '../../client/machinery/record-events.ts';
@@ -9,9 +8,7 @@ import { claimOf } from './find-volume.ts';
 import { isLost, nodeOfVolume } from './local-state.ts';
 import { explainLocalVolume, type ObservedLocalVolume, planLocalVolume } from './plan-local-volume.ts';
 
-type Action =
-  | { readonly volume: ApiObject }
-  | { readonly claim: ObjectLike<PersistentVolumeClaim>; readonly event: EventText };
+type Action = { readonly volume: ApiObject } | { readonly claim: ClaimObject; readonly event: EventText };
 
 /** Events expire after an hour, and a loss must stay visible. */
 const repeatMilliseconds = 1_800_000;
@@ -38,8 +35,7 @@ export function followLocalVolumes(context: ControllerContext): void {
         { informer: volumes, keysOf: (volume) => [keyOf(volume)] },
         {
           informer: claims,
-          keysOf: (claim: ObjectLike<PersistentVolumeClaim>) =>
-            [claim.spec?.volumeName ?? ''].filter(Boolean),
+          keysOf: (claim: ClaimObject) => [claim.spec?.volumeName ?? ''].filter(Boolean),
         },
         { informer: nodes, keysOf: keysOfNode },
       ],

@@ -1,6 +1,5 @@
 /** The annotations in which the leader and a node keep the state of a volume of the class `local`. Pure. */
-
-import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, VolumeObject } from '../../api/objects/object-bytes.ts';
 import { annotationOf } from '../../api/objects/object-state.ts';
 import type { PersistentVolume } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { holderOf } from './find-volume.ts';
@@ -16,7 +15,7 @@ export const limitAnnotation = 'trivet.local/size-limit';
 /** From the owner of a claim: `true` or `false`. The leader copies it to the volume. */
 export const enforceAnnotation = 'trivet.local/enforce-size';
 
-type Volume = ObjectLike<PersistentVolume> | PersistentVolume;
+type Volume = VolumeObject | PersistentVolume;
 
 export { annotationOf };
 

@@ -4,8 +4,8 @@
  */
 
 import { messageOf } from '../../../base/message-of.ts';
-import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
-import type { Pod, Volume } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { ApiObject, PodObject } from '../../api/objects/object-bytes.ts';
+import type { Volume } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { ApiError } from '../../api/status.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { runController } from '../../client/machinery/controller.ts';
@@ -92,7 +92,7 @@ export function planEphemeralClaims({ pod, claim }: ObservedClaims): readonly Cl
   });
 }
 
-function ephemeralVolumes(pod: ObjectLike<Pod>): readonly Volume[] {
+function ephemeralVolumes(pod: PodObject): readonly Volume[] {
   return (pod.spec?.volumes ?? []).filter(({ ephemeral }) => ephemeral);
 }
 

@@ -5,13 +5,9 @@
  */
 
 import { awaitsClass } from '../../api/objects/class-marks.ts';
-import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, ClaimObject, ObjectLike, VolumeObject } from '../../api/objects/object-bytes.ts';
 import { annotationOf } from '../../api/objects/object-state.ts';
-import type {
-  ObjectReference,
-  PersistentVolume,
-  PersistentVolumeClaim,
-} from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { ObjectReference } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { StorageClass } from '../../api/schemas/generated/types/api-storage-v1.ts';
 import { resources } from '../../client/object-ref.ts';
 import { removalOf, type Write } from '../../client/writes.ts';
@@ -34,8 +30,8 @@ import { reboundAnnotation } from './restore-marks.ts';
 
 export interface ObservedBinding {
   /** null if it was deleted */
-  readonly claim: ObjectLike<PersistentVolumeClaim> | null;
-  readonly volumes: readonly ObjectLike<PersistentVolume>[];
+  readonly claim: ClaimObject | null;
+  readonly volumes: readonly VolumeObject[];
   /** null if it does not exist */
   readonly storageClass: ObjectLike<StorageClass> | null;
   /** Set if the claim has no class because it is older than the default class, as on a first boot. */
@@ -94,10 +90,7 @@ function isForAnother({ namespace, name, uid }: ObjectReference, { metadata }: A
 }
 
 /** Sets the phase of a volume to show whether its claim exists. Deletes the volume when the claim is gone. */
-export function planVolumePhase(
-  volume: ObjectLike<PersistentVolume> | null,
-  claim: ObjectLike<PersistentVolumeClaim> | null,
-): readonly Write[] {
+export function planVolumePhase(volume: VolumeObject | null, claim: ClaimObject | null): readonly Write[] {
   if (volume === null) return [];
   const owner = claimOf(volume);
   const isMissing = owner?.uid !== undefined && claim?.metadata.uid !== owner.uid;
@@ -120,10 +113,7 @@ export function planVolumePhase(
 }
 
 /** Whether a driver has made the volume for a claim that took another one meanwhile. */
-function isSurplus(
-  volume: ObjectLike<PersistentVolume>,
-  claim: ObjectLike<PersistentVolumeClaim> | null,
-): boolean {
+function isSurplus(volume: VolumeObject, claim: ClaimObject | null): boolean {
   if (claim === null || claimOf(volume)?.uid !== claim.metadata.uid || driverOf(volume) === '') return false;
   // After a restore or move, the former volume has data.
   if (annotationOf(claim, reboundAnnotation) !== '') return false;
@@ -133,7 +123,7 @@ function isSurplus(
 
 /** Other provisioners act on claims with these annotations, and create a volume that names the claim. */
 function askProvisioner(
-  claim: ObjectLike<PersistentVolumeClaim>,
+  claim: ClaimObject,
   provisioner: string,
   node: LabelledNode | null,
 ): readonly Write[] {
@@ -157,17 +147,17 @@ function referenceOf({ metadata }: ApiObject): ObjectReference {
  * Writes the name of the claim into the volume. This write comes before the claim is updated to refer to the
  * volume, so that no volume gets two claims.
  */
-function reserve(volume: ObjectLike<PersistentVolume>, claim: ObjectLike<PersistentVolumeClaim>): Write {
+function reserve(volume: VolumeObject, claim: ClaimObject): Write {
   const object = { ...volume, spec: { ...volume.spec, claimRef: referenceOf(claim) } };
   return { kind: 'update', of: resources.persistentVolumes, object };
 }
 
-function withClass(claim: ObjectLike<PersistentVolumeClaim>, storageClassName: string): Write {
+function withClass(claim: ClaimObject, storageClassName: string): Write {
   const object = { ...claim, spec: { ...claim.spec, storageClassName } };
   return { kind: 'update', of: resources.persistentVolumeClaims, object };
 }
 
-function bind(claim: ObjectLike<PersistentVolumeClaim>, volume: ObjectLike<PersistentVolume>): Write {
+function bind(claim: ClaimObject, volume: VolumeObject): Write {
   const { metadata } = claim;
   const annotations = { ...metadata.annotations, ...bindingAnnotations };
   const spec = { ...claim.spec, volumeName: volume.metadata.name };
@@ -175,17 +165,14 @@ function bind(claim: ObjectLike<PersistentVolumeClaim>, volume: ObjectLike<Persi
   return { kind: 'update', of: resources.persistentVolumeClaims, object };
 }
 
-function isShownAsBound(
-  claim: ObjectLike<PersistentVolumeClaim>,
-  volume: ObjectLike<PersistentVolume>,
-): boolean {
+function isShownAsBound(claim: ClaimObject, volume: VolumeObject): boolean {
   const { phase, capacity } = claim.status ?? {};
   // A driver's resizer and the node report the new size, because the file system grows after the volume.
   if (driverOf(volume) !== '') return phase === 'Bound';
   return phase === 'Bound' && capacity?.storage === volumeSpecOf(volume).capacity?.storage;
 }
 
-function boundStatus(claim: ObjectLike<PersistentVolumeClaim>, volume: ObjectLike<PersistentVolume>): Write {
+function boundStatus(claim: ClaimObject, volume: VolumeObject): Write {
   const { accessModes, capacity, volumeAttributesClassName } = volumeSpecOf(volume);
   // The resizer leaves this annotation while the file system still has to grow.
   const storage = annotationOf(volume, 'volume.alpha.kubernetes.io/pre-resize-capacity');
@@ -200,16 +187,12 @@ function boundStatus(claim: ObjectLike<PersistentVolumeClaim>, volume: ObjectLik
   return { kind: 'update', of: resources.persistentVolumeClaims, object, subresource: 'status' };
 }
 
-function phaseOf(claim: ObjectLike<PersistentVolumeClaim>, phase: string): Write {
+function phaseOf(claim: ClaimObject, phase: string): Write {
   const object = { ...claim, status: { ...claim.status, phase } };
   return { kind: 'update', of: resources.persistentVolumeClaims, object, subresource: 'status' };
 }
 
-function localVolume(
-  claim: ObjectLike<PersistentVolumeClaim>,
-  storageClass: ObjectLike<StorageClass>,
-  nodeName: string,
-): Write {
+function localVolume(claim: ClaimObject, storageClass: ObjectLike<StorageClass>, nodeName: string): Write {
   const { accessModes, resources: wanted, storageClassName } = claimSpecOf(claim);
   const name = `pvc-${claim.metadata.uid}`;
   const { reclaimPolicy, mountOptions } = storageClass;

@@ -4,8 +4,8 @@
  * finalizer if it is missing. It removes the finalizer from a deleted object that is no longer in use.
  * (pkg/controller/volume/pvcprotection, pvprotection) Pure.
  */
-import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
-import type { PersistentVolume, Pod, Volume } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { ApiObject, PodObject, VolumeObject } from '../../api/objects/object-bytes.ts';
+import type { Volume } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { attributesClassesOf } from '../../apiserver/kinds/core/volumes/attributes-class.ts';
 import { isControlledBy } from '../../client/machinery/ownership.ts';
 import { type ResourceName, resources } from '../../client/object-ref.ts';
@@ -19,7 +19,7 @@ export interface ObservedClaim {
   /** null if it was deleted */
   readonly claim: ApiObject | null;
   /** The pods in the claim's namespace. They are read only if the claim is being deleted. */
-  readonly pods: readonly ObjectLike<Pod>[];
+  readonly pods: readonly PodObject[];
 }
 
 export function planClaim({ claim, pods }: ObservedClaim): readonly Write[] {
@@ -32,7 +32,7 @@ export function planClaim({ claim, pods }: ObservedClaim): readonly Write[] {
 }
 
 /** @param volume null if it was deleted */
-export function planVolume(volume: ObjectLike<PersistentVolume> | null): readonly Write[] {
+export function planVolume(volume: VolumeObject | null): readonly Write[] {
   if (volume === null) return [];
   return planFinalizer(volume, {
     of: resources.persistentVolumes,
@@ -57,7 +57,7 @@ export function claimWaits(claim: ApiObject): boolean {
 }
 
 /** Names of the claims, in the pod's namespace, that the pod uses or will use. */
-export function claimsOf(pod: ObjectLike<Pod>): readonly string[] {
+export function claimsOf(pod: PodObject): readonly string[] {
   return volumesOf(pod).flatMap(({ name, persistentVolumeClaim, ephemeral }) => [
     ...(persistentVolumeClaim ? [persistentVolumeClaim.claimName ?? ''] : []),
     ...(ephemeral ? [`${pod.metadata.name}-${name}`] : []),
@@ -87,7 +87,7 @@ export function planFinalizer(object: ApiObject, { of, finalizer, isUsed }: Prot
  * Whether the pod uses the claim. A pod that is not scheduled does not use it, because a kubelet starts no
  * pod whose claim is being deleted.
  */
-function usesClaim(pod: ObjectLike<Pod>, claim: ApiObject): boolean {
+function usesClaim(pod: PodObject, claim: ApiObject): boolean {
   if (!pod.spec?.nodeName) return false;
   const { name } = claim.metadata;
   return volumesOf(pod).some(
@@ -106,6 +106,6 @@ function hasEnded({ metadata }: ApiObject): boolean {
   return metadata.deletionTimestamp !== undefined && metadata.deletionGracePeriodSeconds === 0;
 }
 
-function volumesOf(pod: ObjectLike<Pod>): readonly Volume[] {
+function volumesOf(pod: PodObject): readonly Volume[] {
   return pod.spec?.volumes ?? [];
 }

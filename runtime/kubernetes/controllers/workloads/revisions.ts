@@ -2,7 +2,6 @@
  * The revisions of a DaemonSet or StatefulSet: one ControllerRevision for each template that it had. `kubectl
  * rollout history` and `undo` read them. (pkg/controller/history, pkg/controller/daemon/update.go) Pure.
  */
-
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import type {
   ControllerRevision,

@@ -1,5 +1,4 @@
 /** Reads Helm's record of an unfinished upgrade. It is loaded only for workloads that Helm has installed. */
-
 import { gunzipSync } from 'node:zlib';
 import { parse } from 'yaml';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';

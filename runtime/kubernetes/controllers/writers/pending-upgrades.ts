@@ -2,7 +2,6 @@
  * Finds out whether a hook has taken a claim from a workload whose new template is still to come. The hook
  * may be deleted by now, so the answer comes from the records of Helm and of Trivet's manifests.
  */
-
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import type { WithMetadata } from '../../api/objects/object-state.ts';
 import { annotationOf } from '../../api/objects/object-state.ts';

@@ -1,10 +1,8 @@
 /** Decides whose turn it is to write to a claim, when a controller wants a new pod. Pure. */
-
-import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, ObjectLike, PodObject } from '../../api/objects/object-bytes.ts';
 import { isDeleted } from '../../api/objects/object-state.ts';
 import type { Deployment, ReplicaSet } from '../../api/schemas/generated/types/api-apps-v1.ts';
 import type { Job } from '../../api/schemas/generated/types/api-batch-v1.ts';
-import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { isFinished } from '../../apiserver/kinds/batch/job-conditions.ts';
 import { controllerOf, isControlledBy } from '../../client/machinery/ownership.ts';
 import { hasEnded } from '../../client/machinery/pod-state.ts';
@@ -18,7 +16,7 @@ export const waitReason = 'WaitsForClaim';
 
 /** The objects of one namespace. */
 export interface Turns extends Neighbourhood {
-  readonly pods: readonly ObjectLike<Pod>[];
+  readonly pods: readonly PodObject[];
   readonly jobs: readonly ObjectLike<Job>[];
   /** Returns the Deployment, StatefulSet or similar workload that would replace the pod, or null. */
   readonly workloadOf: (pod: ApiObject) => ApiObject | null;
@@ -90,6 +88,6 @@ export function wantsPods(job: Pick<Job, 'metadata' | 'spec' | 'status'>): boole
   return !isFinished(job.status ?? {}) && !suspend && parallelism !== 0 && !isDeleted(job);
 }
 
-function livingIn({ pods }: Turns): readonly ObjectLike<Pod>[] {
+function livingIn({ pods }: Turns): readonly PodObject[] {
   return pods.filter((pod) => !hasEnded(pod));
 }

@@ -3,7 +3,6 @@
  * pod that must wait is not created at all, so no node can start it, neither by its `nodeName` nor from a
  * local copy.
  */
-
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { hasCondition } from '../../api/objects/object-state.ts';
 import { isStopped } from '../../api/service-commands.ts';

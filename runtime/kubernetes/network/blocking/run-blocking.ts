@@ -3,8 +3,7 @@
 import { messageOf } from '../../../base/message-of.ts';
 import { repeat } from '../../../base/repeat.ts';
 import type { Destination } from '../../../config/blocked-destinations.ts';
-import type { ObjectLike } from '../../api/objects/object-bytes.ts';
-import type { Node } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { NodeObject } from '../../api/objects/object-bytes.ts';
 import { resources } from '../../client/object-ref.ts';
 import type { NetworkContext } from '../context.ts';
 import { rangesOfNode } from '../node-network.ts';
@@ -64,7 +63,7 @@ export function runBlocking({ blocked, informers, tables, clock, log, signal }: 
   };
 }
 
-function addressesOf(node: ObjectLike<Node>): readonly string[] {
+function addressesOf(node: NodeObject): readonly string[] {
   return [
     ...(node.status?.addresses ?? []).map((entry) => entry.address),
     ...rangesOfNode(node.spec?.podCIDRs ?? []).map(({ nodeAddress }) => nodeAddress),

@@ -3,15 +3,13 @@
  * are IPv4 packets on a link that every firewall takes for a pod's. So they need no pod and no container
  * image.
  */
-
 import { keyAnnotation, probeLinks } from '../../../base/cluster-network.ts';
 import { readTextIfPresent } from '../../../base/files/durable.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { type Problem, problemOf, thisNode } from '../../../base/problems/problem.ts';
 import { repeat } from '../../../base/repeat.ts';
-import type { ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { NodeObject } from '../../api/objects/object-bytes.ts';
 import { hasCondition } from '../../api/objects/object-state.ts';
-import type { Node } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { keyOf, resources } from '../../client/object-ref.ts';
 import { addressInRange } from '../addresses.ts';
 import type { NetworkContext } from '../context.ts';
@@ -164,7 +162,7 @@ class Prober {
   }
 }
 
-function runsPods(node: ObjectLike<Node>): boolean {
+function runsPods(node: NodeObject): boolean {
   return (
     hasCondition(node, 'Ready') &&
     Boolean(node.metadata.annotations?.[keyAnnotation]) &&

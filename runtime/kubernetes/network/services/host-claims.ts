@@ -1,7 +1,6 @@
 /** Reads the ports that pods have at their nodes. Pure. */
-
 import { isLoopback } from '../../../base/ip-address.ts';
-import type { ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { ObjectLike, PodObject } from '../../api/objects/object-bytes.ts';
 import type { DaemonSet, Deployment } from '../../api/schemas/generated/types/api-apps-v1.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { normalAddress } from '../addresses.ts';
@@ -13,7 +12,7 @@ export function portKey(port: number, protocol = 'TCP'): string {
 
 /** Returns the ports that a pod, or the pods of a workload, have at their node. With `hostNetwork`, all. */
 export function hostClaimsOf(
-  object: Pod | ObjectLike<Pod> | ObjectLike<DaemonSet | Deployment>,
+  object: Pod | PodObject | ObjectLike<DaemonSet | Deployment>,
 ): readonly { readonly port: string; readonly address: string }[] {
   const spec = object.spec && 'template' in object.spec ? object.spec.template.spec : object.spec;
   if (spec === undefined || ['Succeeded', 'Failed'].includes((object as Pod).status?.phase ?? '')) return [];

@@ -5,8 +5,7 @@
 
 import { servingAnnotation } from '../../../base/cluster-network.ts';
 import type { FloatingAddresses } from '../../../config/addons/address-pool.ts';
-import type { ObjectLike } from '../../api/objects/object-bytes.ts';
-import type { Node } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { NodeObject } from '../../api/objects/object-bytes.ts';
 import { keyOf } from '../../client/object-ref.ts';
 import { type Family, normalAddress } from '../addresses.ts';
 import { gatewayAliasOf, rangesOfNode } from '../node-network.ts';
@@ -17,7 +16,7 @@ import type { Elements } from './service-elements.ts';
 const ports = ['tcp . 80', 'tcp . 443'];
 
 export interface IngressView extends Pick<Viewpoint, 'nodeName' | 'isLost'> {
-  readonly nodes: readonly ObjectLike<Node>[];
+  readonly nodes: readonly NodeObject[];
   readonly floating: FloatingAddresses;
   readonly owners: AddressOwners;
   /** Whether the Service with this key is that of a Gateway. */

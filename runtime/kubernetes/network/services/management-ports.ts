@@ -4,8 +4,8 @@
  * addresses. This file protects its connections to the other nodes, and explains conflicts. Pure.
  */
 
-import type { ObjectLike } from '../../api/objects/object-bytes.ts';
-import type { Node, Pod, Service } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { NodeObject } from '../../api/objects/object-bytes.ts';
+import type { Pod, Service } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { isInRanges, normalAddress } from '../addresses.ts';
 import { hostPortsOf } from './host-ports.ts';
 import { loadBalancerAddresses } from './service-elements.ts';
@@ -15,7 +15,7 @@ export function managementKeys(addresses: readonly string[], ports: readonly num
   return new Set(addresses.flatMap((address) => ports.flatMap((port) => keyOf(address, port) ?? [])));
 }
 
-export function addressesOfNodes(nodes: readonly ObjectLike<Node>[]): readonly string[] {
+export function addressesOfNodes(nodes: readonly NodeObject[]): readonly string[] {
   return nodes.flatMap((node) =>
     (node.status?.addresses ?? []).flatMap((one) => normalAddress(one.address)?.text ?? []),
   );

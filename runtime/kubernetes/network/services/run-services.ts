@@ -8,8 +8,8 @@ import { messageOf } from '../../../base/message-of.ts';
 import { type Problem, problemIf, problemOf, thisNode } from '../../../base/problems/problem.ts';
 import { repeat } from '../../../base/repeat.ts';
 import type { FloatingAddresses } from '../../../config/addons/address-pool.ts';
-import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
-import type { Node, Pod, Service } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { ApiObject, NodeObject } from '../../api/objects/object-bytes.ts';
+import type { Pod, Service } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { RecordEvent } from '../../client/machinery/record-events.ts';
 import { openWorkQueue } from '../../client/machinery/work-queue.ts';
 import { keyOf, resources } from '../../client/object-ref.ts';
@@ -202,7 +202,7 @@ export function runServices(options: ServicesOptions): { readonly problems: () =
 /** Each node reports only the conflicts with its own addresses. */
 function tellConflicts(
   options: ServicesOptions,
-  nodes: readonly ObjectLike<Node>[],
+  nodes: readonly NodeObject[],
   services: readonly Service[],
 ): void {
   const own = nodes.filter((node) => keyOf(node) === options.nodeName);
@@ -260,7 +260,7 @@ function viewOf(
     sharesServiceRange,
     floating: readFloating,
   }: NetworkContext,
-  nodes: readonly ObjectLike<Node>[],
+  nodes: readonly NodeObject[],
 ): View {
   const { isLost, key } = lostMachines(nodes, nodeName, members);
   const own = nodes.find((node) => keyOf(node) === nodeName);

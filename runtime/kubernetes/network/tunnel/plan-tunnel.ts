@@ -2,12 +2,10 @@
  * Plans how this node reaches the pods of all other nodes: the peers of its WireGuard interface, and the
  * routes. Packets from a peer are accepted only if their source is in the peer's own pod ranges. Pure.
  */
-
 import { isIPv6 } from 'node:net';
 import { keyAnnotation, type TunnelName, tunnelPort } from '../../../base/cluster-network.ts';
 import { isKey, type NodeKey } from '../../../base/files/tunnel-key.ts';
-import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
-import type { Node } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { ApiObject, NodeObject } from '../../api/objects/object-bytes.ts';
 import { keyOf } from '../../client/object-ref.ts';
 import { normalRange, type Range } from '../addresses.ts';
 import { dnsListener, type NodeRange } from '../node-network.ts';
@@ -29,7 +27,7 @@ export interface ObservedTunnel {
   readonly serviceNetworks: readonly string[];
   readonly ownAddresses: readonly OwnAddress[];
   readonly links: readonly Link[];
-  readonly nodes: readonly ObjectLike<Node>[];
+  readonly nodes: readonly NodeObject[];
 }
 
 export interface TunnelPlan {
@@ -84,7 +82,7 @@ export function planTunnel(observed: ObservedTunnel): TunnelPlan {
 }
 
 /** Returns null if the node has not published its key yet, or has no pod range. */
-function peerOf(node: ObjectLike<Node>, own: readonly OwnAddress[], inside: readonly Range[]): string | null {
+function peerOf(node: NodeObject, own: readonly OwnAddress[], inside: readonly Range[]): string | null {
   const publicKey = node.metadata.annotations?.[keyAnnotation] ?? '';
   const ranges = rangesIn(podRangesOf(node));
   if (!isKey(publicKey) || ranges.length === 0) return null;
@@ -112,18 +110,14 @@ function mtuOf(
   return sizes.length === 0 ? mtuOver(links) : Math.min(...sizes);
 }
 
-function endpointOf(
-  node: ObjectLike<Node>,
-  own: readonly OwnAddress[],
-  inside: readonly Range[],
-): string | null {
+function endpointOf(node: NodeObject, own: readonly OwnAddress[], inside: readonly Range[]): string | null {
   const addresses = (node.status?.addresses ?? [])
     .filter((entry) => entry.type === 'InternalIP')
     .map((entry) => entry.address);
   return chooseEndpoint(addresses, own, inside);
 }
 
-function podRangesOf(node: ObjectLike<Node>): readonly string[] {
+function podRangesOf(node: NodeObject): readonly string[] {
   return node.spec?.podCIDRs ?? [];
 }
 

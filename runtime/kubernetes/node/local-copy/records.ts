@@ -1,8 +1,6 @@
 /** Decides which records the local copy holds, and what they contain. Pure. */
-
-import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, NodeObject } from '../../api/objects/object-bytes.ts';
 import type {
-  Node,
   PersistentVolume,
   PersistentVolumeClaim,
   Pod,
@@ -107,7 +105,7 @@ export function recordOf(resource: string, object: ApiObject): ApiObject | null 
   const { resourceVersion, managedFields, ...metadata } = object.metadata;
   if (resource === 'pods' && !isActive(object)) return null;
   if (resource !== 'nodes') return { ...object, metadata };
-  const node: ObjectLike<Node> = object;
+  const node: NodeObject = object;
   const { addresses = [], daemonEndpoints = {} } = node.status ?? {};
   return { ...object, metadata, status: { addresses, daemonEndpoints } };
 }

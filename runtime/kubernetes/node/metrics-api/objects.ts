@@ -1,7 +1,6 @@
 /**
  * The objects NodeMetrics and PodMetrics, and their tables. (k8s.io/metrics/pkg/apis/metrics/v1beta1) Pure.
  */
-
 import { timeOf } from '../../../base/clock.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { sumInNanos, writeQuantity } from '../../api/quantities.ts';

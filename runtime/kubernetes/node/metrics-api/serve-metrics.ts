@@ -5,8 +5,7 @@
 import { timeoutSignal } from '../../../base/host/time.ts';
 import { sharedResults } from '../../../base/shared-results.ts';
 import { within } from '../../../base/within.ts';
-import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
-import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { ApiObject, PodObject } from '../../api/objects/object-bytes.ts';
 import type { JsonObject } from '../../api/schemas/protobuf/json-value.ts';
 import type { Registry } from '../../api/schemas/registry.ts';
 import { ApiError } from '../../api/status.ts';
@@ -36,7 +35,7 @@ export type MetricsHandler = (request: HttpRequest, authorized: RequestInfo) => 
 
 export function metricsHandler(options: MetricsApiOptions): MetricsHandler {
   const share = sharedResults<NodeUsage | null>(() => reuseMilliseconds);
-  const measure = async (object: ObjectLike<Pod>, isNode: boolean): Promise<ApiObject | null> => {
+  const measure = async (object: PodObject, isNode: boolean): Promise<ApiObject | null> => {
     const node = isNode ? (object.metadata.name ?? '') : (object.spec?.nodeName ?? '');
     if (node === '' || !options.isOnline(node)) return null;
     const report = await share(node, () => askNode(options, node));

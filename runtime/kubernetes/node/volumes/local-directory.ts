@@ -1,5 +1,4 @@
 /** Creates the directory of a volume of the class `local`, only once, and limits its size. */
-
 import path from 'node:path';
 import { syncDirectory } from '../../../base/files/durable.ts';
 import { type AskHelper, HelperError } from '../../../base/helper.ts';

@@ -1,6 +1,6 @@
 /** Reads from a Node what the scheduler needs to know about it. Pure. */
 
-import type { ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { NodeObject } from '../../api/objects/object-bytes.ts';
 import type { Node, Taint } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { Labels } from '../../api/selectors/label-selector.ts';
 import { type Amounts, amountsOf } from './amounts.ts';
@@ -15,7 +15,7 @@ export interface NodeFacts {
   readonly images: ReadonlyMap<string, number>;
 }
 
-export function nodeFacts(object: ObjectLike<Node>): NodeFacts {
+export function nodeFacts(object: NodeObject): NodeFacts {
   const { metadata, spec, status } = object;
   const images = (status?.images ?? []).flatMap(({ names, sizeBytes = 0 }) =>
     (names ?? []).map((name) => [name, Number(sizeBytes)] as const),

@@ -1,6 +1,6 @@
 /** Reads from a pod what the scheduler needs to know about it. Pure. */
-import type { ObjectLike } from '../../api/objects/object-bytes.ts';
-import type { Affinity, Pod, PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { PodObject } from '../../api/objects/object-bytes.ts';
+import type { Affinity, PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { Labels } from '../../api/selectors/label-selector.ts';
 import { type HostPort, hostPortsOf } from '../../apiserver/kinds/core/pods/host-ports.ts';
 import { claimsOf } from '../../controllers/volumes/plan-protection.ts';
@@ -37,7 +37,7 @@ const estimates: Amounts = new Map([
   ['memory', 200 * 1024 * 1024],
 ]);
 
-export function podFacts(object: ObjectLike<Pod>): PodFacts {
+export function podFacts(object: PodObject): PodFacts {
   const { metadata, spec = { containers: [] } } = object;
   const owner = metadata?.ownerReferences?.find(({ controller }) => controller === true);
   return {

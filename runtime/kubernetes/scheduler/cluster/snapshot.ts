@@ -3,7 +3,7 @@
  * change it.
  */
 
-import type { ObjectLike, Typed } from '../../api/objects/object-bytes.ts';
+import type { ClaimObject, Typed } from '../../api/objects/object-bytes.ts';
 import type {
   Affinity,
   PersistentVolume,
@@ -36,7 +36,7 @@ export interface Snapshot {
   readonly volume: (name: string) => Typed<PersistentVolume> | null;
   readonly volumes: () => readonly Typed<PersistentVolume>[];
   /** The StorageClass of a claim. */
-  readonly classOf: (claim: ObjectLike<PersistentVolumeClaim>) => Typed<StorageClass> | null;
+  readonly classOf: (claim: ClaimObject) => Typed<StorageClass> | null;
   /** The CSINode of a node, which lists the node's CSI drivers. */
   readonly csiNode: (name: string) => Typed<CSINode> | null;
   /** Null in a cluster without drivers. */

@@ -2,8 +2,7 @@
  * Keeps pods with CSI volumes from nodes that call no drivers, and from nodes where the driver reports too
  * little space for a new volume. (pkg/scheduler/framework/plugins/volumebinding) Pure.
  */
-import type { ObjectLike } from '../../api/objects/object-bytes.ts';
-import type { PersistentVolumeClaim } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { ClaimObject } from '../../api/objects/object-bytes.ts';
 import { selects } from '../../apiserver/kinds/meta/selection.ts';
 import { driverOf, selectedNodeOf } from '../../controllers/volumes/external-volumes.ts';
 import { bytesOf, claimSpecOf, reaches, volumesFor } from '../../controllers/volumes/find-volume.ts';
@@ -17,7 +16,7 @@ export const volumeDrivers: Filter = {
   helpedBy: ['claim'],
   prepare: ({ namespace, claims: names, spec }, cluster) => {
     const claims = names.flatMap((name) => cluster.claim(namespace, name) ?? []);
-    const needsDriver = (claim: ObjectLike<PersistentVolumeClaim>): boolean =>
+    const needsDriver = (claim: ClaimObject): boolean =>
       driverOf(cluster.volume(claim.spec?.volumeName ?? '')) !== '' ||
       futureDriverOf(claim, cluster) !== null;
     if (!claims.some(needsDriver) && !spec.volumes?.some(({ csi }) => csi)) return null;
@@ -29,15 +28,12 @@ export const volumeDrivers: Filter = {
 };
 
 /** The CSIDriver that will make the volume of an unbound claim. */
-function futureDriverOf(claim: ObjectLike<PersistentVolumeClaim>, cluster: Snapshot) {
+function futureDriverOf(claim: ClaimObject, cluster: Snapshot) {
   if (claim.spec?.volumeName) return null;
   return cluster.csi()?.drivers.byKey(cluster.classOf(claim)?.provisioner ?? '') ?? null;
 }
 
-function testCapacity(
-  claim: ObjectLike<PersistentVolumeClaim>,
-  cluster: Snapshot,
-): (node: NodeFacts) => boolean {
+function testCapacity(claim: ClaimObject, cluster: Snapshot): (node: NodeFacts) => boolean {
   const { storageClassName, resources } = claimSpecOf(claim);
   const wanted = bytesOf(resources?.requests?.storage);
   const existing = volumesFor(claim, cluster.volumes());

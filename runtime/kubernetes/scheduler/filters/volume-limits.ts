@@ -3,8 +3,7 @@
  * (pkg/scheduler/framework/plugins/nodevolumelimits) Pure.
  */
 
-import type { ObjectLike } from '../../api/objects/object-bytes.ts';
-import type { PersistentVolume } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { VolumeObject } from '../../api/objects/object-bytes.ts';
 import { keyOf, splitKey } from '../../client/object-ref.ts';
 import { driverOf } from '../../controllers/volumes/external-volumes.ts';
 import type { Snapshot } from '../cluster/snapshot.ts';
@@ -64,7 +63,7 @@ function volumeOf(cluster: Snapshot, key: string): DriverVolume | null {
   return driver === '' ? null : { driver, id: `claim ${key}` };
 }
 
-function identify(volume: ObjectLike<PersistentVolume> | null): DriverVolume | null {
+function identify(volume: VolumeObject | null): DriverVolume | null {
   const driver = driverOf(volume);
   return driver === '' ? null : { driver, id: `handle ${volume?.spec?.csi?.volumeHandle ?? ''}` };
 }

@@ -4,8 +4,7 @@
  * (pkg/scheduler/framework/plugins/volumebinding) Pure.
  */
 
-import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
-import type { PersistentVolumeClaim } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { ApiObject, ClaimObject } from '../../api/objects/object-bytes.ts';
 import { keyOf, splitKey } from '../../client/object-ref.ts';
 import { isExclusiveDisk, isExternal, selectedNodeOf } from '../../controllers/volumes/external-volumes.ts';
 import { noProvisioner, reaches, volumesFor, waitsForPod } from '../../controllers/volumes/find-volume.ts';
@@ -72,11 +71,7 @@ function testClaim(cluster: Snapshot, namespace: string, name: string): NodeTest
 }
 
 /** @param nodes the nodes of other pods that use the claim. The claim gets its volume there. */
-function testUnbound(
-  cluster: Snapshot,
-  claim: ObjectLike<PersistentVolumeClaim>,
-  nodes: ReadonlySet<string>,
-): NodeTest {
+function testUnbound(cluster: Snapshot, claim: ClaimObject, nodes: ReadonlySet<string>): NodeTest {
   const storageClass = cluster.classOf(claim);
   const { provisioner, allowedTopologies } = storageClass ?? {};
   const needsPod =

@@ -2,8 +2,7 @@
  * Finds the victims: the pods to preempt so that a pod with a higher priority fits on a node. Chooses as few
  * victims as possible, and respects disruption budgets where possible. (pkg/scheduler/framework/preemption)
  */
-import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
-import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { ApiObject, ObjectLike, PodObject } from '../../api/objects/object-bytes.ts';
 import type { PodDisruptionBudget } from '../../api/schemas/generated/types/api-policy-v1.ts';
 import { selects } from '../../apiserver/kinds/meta/selection.ts';
 import { compareRanks } from '../../controllers/replica-sets/rank-pods.ts';
@@ -127,6 +126,6 @@ function rankOf(
   ];
 }
 
-export function startOf(pod: ObjectLike<Pod> | null): number {
+export function startOf(pod: PodObject | null): number {
   return pod === null ? 0 : Date.parse(pod.status?.startTime ?? '') || 0;
 }

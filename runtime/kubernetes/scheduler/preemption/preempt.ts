@@ -4,7 +4,7 @@
  */
 
 import { type Clock, timeOf } from '../../../base/clock.ts';
-import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, PodObject } from '../../api/objects/object-bytes.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import type { Lister } from '../../client/machinery/object-index.ts';
@@ -40,7 +40,7 @@ export interface Preemption {
 const nothing = async (): Promise<void> => {};
 
 export function preempt(
-  pod: ObjectLike<Pod>,
+  pod: PodObject,
   facts: PodFacts,
   choice: Choice & { readonly kind: 'none' },
   options: PreemptionOptions,
@@ -76,7 +76,7 @@ export function preempt(
 }
 
 async function removeVictims(
-  pod: ObjectLike<Pod>,
+  pod: PodObject,
   { nodeName, pods }: Victims,
   displaced: readonly PodFacts[],
   { client, tell, clock, pods: lister }: PreemptionOptions,
