@@ -17,6 +17,7 @@ import { checkLinksOf, readPages } from './links.ts';
 import { checkOldVersions } from './old-versions.ts';
 import { checkPauses } from './pauses.ts';
 import { readSources } from './sources.ts';
+import { checkStringPaths } from './string-paths.ts';
 import { checkTables } from './tables.ts';
 import { checkTerminalOutput } from './terminal-output.ts';
 
@@ -44,6 +45,10 @@ const gates: readonly Gate[] = [
   { name: 'assertions and seeds of tests', run: () => checkAssertions(readSources(checkout)).join('\n') },
   { name: 'only listed files erase data', run: () => checkErasing(readSources(checkout)).join('\n') },
   { name: 'one formula for growing pauses', run: () => checkPauses(readSources(checkout)).join('\n') },
+  {
+    name: 'objects are read through their types',
+    run: () => checkStringPaths(readSources(checkout)).join('\n'),
+  },
   {
     name: 'one filter for terminal output',
     run: () => checkTerminalOutput(readSources(checkout)).join('\n'),
