@@ -5,9 +5,6 @@ import {
   readFromApi,
   requireSuccess,
 } from '../../../runtime/cluster/operator/api-request.ts';
-import type { Typed } from '../../../runtime/kubernetes/api/objects/object-bytes.ts';
-import type { Listed } from '../../../runtime/kubernetes/client/api-client.ts';
-import { pathOf } from '../../../runtime/kubernetes/client/object-ref.ts';
 import type { ClusterPlan } from './cluster-plan.ts';
 import type { ControlledCluster } from './local-cluster.ts';
 import type { StalePod } from './stale-pods.ts';
@@ -41,11 +38,4 @@ export function openClusterApi(plan: ClusterPlan, cluster: ControlledCluster): C
         if (![404, 409].includes(answer.status)) requireSuccess(answer);
       }),
   };
-}
-
-/** The items have no `kind` and no `apiVersion`, as in every list of a built-in kind. */
-export async function listAll<Type>(read: ClusterApi['read'], of: Listed<Type>) {
-  const query = of.labelSelector ? `?labelSelector=${of.labelSelector}` : '';
-  const list = (await read(`${pathOf(of, of)}${query}`)) as { items?: readonly Typed<Type>[] } | null;
-  return list?.items ?? [];
 }
