@@ -6,8 +6,9 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ApiObject, PodObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { controllerOf } from '../../../kubernetes/client/machinery/ownership.ts';
 import { hasEnded } from '../../../kubernetes/client/machinery/pod-state.ts';
-import type { Manifest } from '../../manifests/parse/parse-manifests.ts';
-import { referencesOf, titleOf } from '../../manifests/parse/references.ts';
+import { referencesOf } from '../../manifests/objects/references.ts';
+import { titleOf } from '../../manifests/parse/references.ts';
+import type { Manifest } from '../../manifests/read/parse/parse-manifests.ts';
 import type { ObjectStep } from './plan-objects.ts';
 import { kindOf } from './saved-objects.ts';
 

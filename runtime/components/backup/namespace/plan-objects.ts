@@ -6,8 +6,8 @@ import type { DeploymentSpec } from '../../../kubernetes/api/schemas/generated/t
 import type { CronJobSpec } from '../../../kubernetes/api/schemas/generated/types/api-batch-v1.ts';
 import type { Secret } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { partOfLabel } from '../../manifest-labels.ts';
-import { compareKinds } from '../../manifests/apply-order.ts';
-import { isCreatedOnce } from '../../manifests/kept-fields.ts';
+import { compareKinds } from '../../manifests/plan/apply-order.ts';
+import { isCreatedOnce } from '../../manifests/plan/kept-fields.ts';
 import { isAboutAccess, widensNothing, withPresentAccess } from './plan-access.ts';
 import { kindOf, lastingObjects, objectKey, plainObject } from './saved-objects.ts';
 import { type Address, addressesOf, withoutAddresses } from './service-addresses.ts';

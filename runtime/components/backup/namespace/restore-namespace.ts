@@ -7,7 +7,7 @@ import { protocol } from '../../../base/protocol.ts';
 import { claimKey, objectName } from '../../../cluster/backup/manifest.ts';
 import { type PlanItem, planRunningReleases, withoutConsent } from '../../../cluster/backup/restore-plan.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
-import { readAppliedReleases } from '../../manifests/trial/applied-releases.ts';
+import { readAppliedReleases } from '../../manifests/state/applied-releases.ts';
 import { refusal } from '../claims.ts';
 import type { Caller } from '../replace/replace-volumes.ts';
 import { describeFate, findTarget } from '../restore/find-target.ts';

@@ -3,7 +3,7 @@ import type { ApiObject, ObjectLike, PodObject } from '../../../kubernetes/api/o
 import type { Service } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { hasEnded } from '../../../kubernetes/client/machinery/pod-state.ts';
 import { snapshotSetOf } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
-import { formatKey } from '../../manifests/object-key.ts';
+import { formatKey } from '../../manifests/objects/object-key.ts';
 
 /** These describe a moment that has passed. */
 const passingKinds = ['Event', 'Event.events.k8s.io', 'Lease.coordination.k8s.io'];

@@ -11,7 +11,7 @@ import { keyOf, resources } from '../../../kubernetes/client/object-ref.ts';
 import { claimsOf } from '../../../kubernetes/controllers/volumes/plan-protection.ts';
 import { usedClaims } from '../../../kubernetes/controllers/writers/claim-use.ts';
 import { partOfLabel } from '../../manifest-labels.ts';
-import { claimsIn } from '../../manifests/claims/listed-claims.ts';
+import { claimsIn } from '../../manifests/prepare/listed-claims.ts';
 
 const kinds: readonly Resource<Deployment | StatefulSet | DaemonSet>[] = [
   resources.deployments,

@@ -8,9 +8,9 @@ import type { ObjectLike } from '../../../kubernetes/api/objects/object-bytes.ts
 import type { ConfigMap } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { stringifyJson } from '../../../kubernetes/api/schemas/json-text.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
-import { fleetInventory, inventoryRef } from '../../manifests/inventory.ts';
-import { objectsIn } from '../../manifests/manifest-list.ts';
-import type { Stored } from '../../manifests/stored-list.ts';
+import { fleetInventory, inventoryRef } from '../../manifests/apply/inventory.ts';
+import { objectsIn } from '../../manifests/read/manifest-list.ts';
+import type { Stored } from '../../manifests/read/stored-list.ts';
 import { type Configuration, originOf } from '../format/orders.ts';
 import type { Accepted } from '../own-objects.ts';
 import { triedSettings } from './tried-settings.ts';
