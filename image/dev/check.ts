@@ -18,6 +18,7 @@ import { checkOldVersions } from './old-versions.ts';
 import { checkPauses } from './pauses.ts';
 import { checkProductLines } from './product-lines.ts';
 import { readSources } from './sources.ts';
+import { checkStringPaths } from './string-paths.ts';
 import { checkTables } from './tables.ts';
 import { checkTerminalOutput } from './terminal-output.ts';
 
@@ -45,6 +46,10 @@ const gates: readonly Gate[] = [
   { name: 'assertions and seeds of tests', run: () => checkAssertions(readSources(checkout)).join('\n') },
   { name: 'only listed files erase data', run: () => checkErasing(readSources(checkout)).join('\n') },
   { name: 'one formula for growing pauses', run: () => checkPauses(readSources(checkout)).join('\n') },
+  {
+    name: 'objects are read through their types',
+    run: () => checkStringPaths(readSources(checkout)).join('\n'),
+  },
   {
     name: 'one filter for terminal output',
     run: () => checkTerminalOutput(readSources(checkout)).join('\n'),

@@ -1,17 +1,18 @@
 /** Finds the volumes of CSI drivers that need a person. */
 import { type Problem, problemOf } from '../../base/problems/problem.ts';
-import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { isSet, stringAt, stringsAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { ApiObject, ClaimObject, ObjectLike } from '../../kubernetes/api/objects/object-bytes.ts';
+import { hasCondition } from '../../kubernetes/api/objects/object-state.ts';
+import type { VolumeAttachment } from '../../kubernetes/api/schemas/generated/types/api-storage-v1.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
-import { objectIndex } from '../../kubernetes/client/machinery/object-index.ts';
-import { keyOf, type ResourceName, resources } from '../../kubernetes/client/object-ref.ts';
+import { listerOf } from '../../kubernetes/client/machinery/object-index.ts';
+import type { Resource } from '../../kubernetes/client/object-ref.ts';
+import { keyOf, resources } from '../../kubernetes/client/object-ref.ts';
 import {
   attachmentName,
   type CsiObjects,
   type Demand,
   demandsOf,
   isAttached,
-  isNodeReady,
   uniqueNameOf,
 } from '../../kubernetes/controllers/csi/demands.ts';
 import { isOutOfService } from '../../kubernetes/controllers/pods/plan-pod-end.ts';
@@ -49,15 +50,13 @@ export async function readHeldDisks(client: Pick<ApiClient, 'list'>): Promise<re
 }
 
 async function readObjects(client: Pick<ApiClient, 'list'>): Promise<Seen> {
-  const read = async (of: ResourceName, isNeeded = true) => {
-    const index = objectIndex();
-    if (isNeeded) for (const one of (await client.list({ ...of, namespace: '' })).items) index.put(one);
-    return index;
-  };
+  const read = async <Type>(of: Resource<Type>, isNeeded = true) => ({
+    lister: listerOf<Type>(isNeeded ? (await client.list({ ...of, namespace: '' })).items : []),
+  });
   const nodes = await read(resources.nodes);
   return {
     nodes,
-    pods: await read(resources.pods, !nodes.lister.all().every(isNodeReady)),
+    pods: await read(resources.pods, !nodes.lister.all().every((node) => hasCondition(node, 'Ready'))),
     claims: await read(resources.persistentVolumeClaims),
     volumes: await read(resources.persistentVolumes),
     attachments: await read(resources.volumeAttachments),
@@ -70,7 +69,7 @@ function usesOf(seen: Seen): readonly Use[] {
   const uses = new Map<string, Use>(demandsOf(seen).map((one) => [one.name, one]));
   for (const holder of seen.nodes.lister.all().filter((one) => !isOutOfService(one))) {
     const node = keyOf(holder);
-    for (const uniqueName of stringsAt(holder, 'status', 'volumesInUse')) {
+    for (const uniqueName of holder.status?.volumesInUse ?? []) {
       const [name, volume] = [attachmentName(uniqueName, node), volumes.get(uniqueName)];
       if (volume !== undefined && !uses.has(name)) uses.set(name, { name, node, volume });
     }
@@ -82,10 +81,11 @@ function heldDisksOf(seen: Seen): readonly HeldDisk[] {
   const { nodes, attachments } = seen;
   return usesOf(seen).flatMap(({ name, node, volume }) => {
     const holder = nodes.lister.byKey(node);
-    if (holder === null || isNodeReady(holder) || allowsManyNodes(volume)) return [];
+    if (holder === null || hasCondition(holder, 'Ready') || allowsManyNodes(volume)) return [];
     if (attachments.lister.byKey(name) === null && !isExclusiveDisk(volume)) return [];
     const canTake = (other: ApiObject): boolean =>
-      isNodeReady(other) && reaches({ name: keyOf(other), labels: other.metadata.labels ?? {} }, volume);
+      hasCondition(other, 'Ready') &&
+      reaches({ name: keyOf(other), labels: other.metadata.labels ?? {} }, volume);
     const namespace = claimOf(volume)?.namespace ?? '';
     return { node, title: titleOf(volume), namespace, canMove: nodes.lister.all().some(canTake) };
   });
@@ -101,31 +101,31 @@ function heldByLostNode({ node, title, namespace }: HeldDisk): Problem {
 }
 
 /** The driver's error is not quoted, because problems leave the site, and it may contain credentials. */
-function stuckAttachment(attachment: ApiObject, { volumes }: Seen): Problem | null {
-  const isLeaving = isSet(attachment.metadata, 'deletionTimestamp');
-  const volume = volumes.lister.byKey(stringAt(attachment, 'spec', 'source', 'persistentVolumeName'));
+function stuckAttachment(attachment: ObjectLike<VolumeAttachment>, { volumes }: Seen): Problem | null {
+  const isLeaving = attachment.metadata.deletionTimestamp !== undefined;
+  const volume = volumes.lister.byKey(attachment.spec?.source.persistentVolumeName ?? '');
   if (volume === null || (isAttached(attachment) && !isLeaving)) return null;
-  const node = stringAt(attachment, 'spec', 'nodeName');
-  const hasError = isSet(attachment, 'status', isLeaving ? 'detachError' : 'attachError');
+  const node = attachment.spec?.nodeName ?? '';
+  const hasError = attachment.status?.[isLeaving ? 'detachError' : 'attachError'] !== undefined;
   const remedy = hasError
     ? 'reports an error: read it, and correct its cause'
     : 'does not answer: check that the pod with its attacher runs';
   return problemOf('AttachmentStuck', `Volume ${titleOf(volume)}`, {
     key: `AttachmentStuck/${keyOf(attachment)}`,
     title: `The volume of ${titleOf(volume)} cannot be ${isLeaving ? 'detached from' : 'attached to'} ${node}.`,
-    advice: `The driver ${stringAt(attachment, 'spec', 'attacher')} ${remedy}.`,
+    advice: `The driver ${attachment.spec?.attacher ?? ''} ${remedy}.`,
     command: `kubectl describe volumeattachment ${keyOf(attachment)}`,
     namespace: claimOf(volume)?.namespace ?? '',
     nodes: [node],
   });
 }
 
-function unansweredClaim(claim: ApiObject): Problem | null {
+function unansweredClaim(claim: ClaimObject): Problem | null {
   const { namespace = '', name } = claim.metadata;
-  if (awaitedProvisionerOf(claim) === '' || isSet(claim.metadata, 'deletionTimestamp')) return null;
+  if (awaitedProvisionerOf(claim) === '' || claim.metadata.deletionTimestamp !== undefined) return null;
   return problemOf('VolumeNotProvisioned', `Volume ${keyOf(claim)}`, {
     title: `The PVC ${keyOf(claim)} gets no volume.`,
-    advice: `Check that the provisioner of the class ${stringAt(claim, 'spec', 'storageClassName')} is installed and runs. The PVC's events have its errors.`,
+    advice: `Check that the provisioner of the class ${claim.spec?.storageClassName ?? ''} is installed and runs. The PVC's events have its errors.`,
     command: `kubectl -n ${namespace} describe pvc ${name}`,
     namespace,
   });

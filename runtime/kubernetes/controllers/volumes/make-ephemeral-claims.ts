@@ -4,9 +4,8 @@
  */
 
 import { messageOf } from '../../../base/message-of.ts';
-import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
-import { isSet } from '../../api/objects/read-path.ts';
-import type { Pod, Volume } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { ApiObject, PodObject } from '../../api/objects/object-bytes.ts';
+import type { Volume } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { ApiError } from '../../api/status.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { runController } from '../../client/machinery/controller.ts';
@@ -84,7 +83,7 @@ export function runEphemeralClaims(context: ControllerContext): void {
 }
 
 export function planEphemeralClaims({ pod, claim }: ObservedClaims): readonly ClaimAction[] {
-  if (pod === null || isSet(pod.metadata, 'deletionTimestamp')) return [];
+  if (pod === null || pod.metadata.deletionTimestamp !== undefined) return [];
   return ephemeralVolumes(pod).flatMap((volume): readonly ClaimAction[] => {
     const name = `${pod.metadata.name}-${volume.name}`;
     const existing = claim(name);
@@ -93,7 +92,7 @@ export function planEphemeralClaims({ pod, claim }: ObservedClaims): readonly Cl
   });
 }
 
-function ephemeralVolumes(pod: ObjectLike<Pod>): readonly Volume[] {
+function ephemeralVolumes(pod: PodObject): readonly Volume[] {
   return (pod.spec?.volumes ?? []).filter(({ ephemeral }) => ephemeral);
 }
 

@@ -8,8 +8,8 @@ import { readTextIfPresent } from '../../../base/files/durable.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { type Problem, problemOf, thisNode } from '../../../base/problems/problem.ts';
 import { repeat } from '../../../base/repeat.ts';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { listAt, stringAt } from '../../api/objects/read-path.ts';
+import type { NodeObject } from '../../api/objects/object-bytes.ts';
+import { hasCondition } from '../../api/objects/object-state.ts';
 import { keyOf, resources } from '../../client/object-ref.ts';
 import { addressInRange } from '../addresses.ts';
 import type { NetworkContext } from '../context.ts';
@@ -162,13 +162,10 @@ class Prober {
   }
 }
 
-function runsPods(node: ApiObject): boolean {
-  const isReady = listAt(node, 'status', 'conditions').some(
-    (condition) => stringAt(condition, 'type') === 'Ready' && stringAt(condition, 'status') === 'True',
-  );
+function runsPods(node: NodeObject): boolean {
   return (
-    isReady &&
-    stringAt(node.metadata, 'annotations', keyAnnotation) !== '' &&
+    hasCondition(node, 'Ready') &&
+    Boolean(node.metadata.annotations?.[keyAnnotation]) &&
     addressOf(node)?.includes('.') === true
   );
 }
