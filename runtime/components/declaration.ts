@@ -1,6 +1,6 @@
 /**
- * What a component declares about itself in its `declaration.ts`. Schemas, help, builder and manual are made
- * from this. It is plain data that loads no library and none of the component's code, so every layer reads it.
+ * The type of a component's `declaration.ts`, from which schemas, help, builder and manual are made. A
+ * declaration is plain data that loads no library and none of the component's code, so any layer may read it.
  */
 import type { Entries } from '../base/problems/entry.ts';
 

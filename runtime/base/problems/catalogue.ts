@@ -1,6 +1,6 @@
 /**
- * All codes of problems: those of the components' declarations, and here those that no component owns. After a
- * change, run `node image/dev/references.ts`. Alert routes use the codes, so never rename one.
+ * All codes of problems: those that the components declare, and the shared ones. After a change, run
+ * `node image/dev/references.ts`. Alert routes use the codes, so never rename one.
  */
 
 import { declarations, type ProblemCodeOfComponent } from '../../components/list.ts';

@@ -21,6 +21,7 @@ const renewAnswer = z.object({
 });
 
 const everyMilliseconds = 1_000;
+const maxRetryMilliseconds = 5_000;
 const answerMilliseconds = 10_000;
 const sameBundleMilliseconds = 30_000;
 
@@ -74,7 +75,7 @@ export class Renewer {
     this.#options = options;
     const loop = { clock: realClock, log: options.context.log, signal: this.#closed.signal };
     const failure = 'the certificate cannot be renewed yet';
-    void repeat({ ...loop, everyMilliseconds: 5 * everyMilliseconds, failure }, async () => {
+    void repeat({ ...loop, everyMilliseconds: maxRetryMilliseconds, failure }, async () => {
       if (this.#isDue()) await this.#renew();
       return everyMilliseconds;
     });

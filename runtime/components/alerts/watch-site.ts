@@ -1,7 +1,6 @@
 /** Watches the whole site from one node. A ConfigMap tells the next such node what was already sent. */
 
 import { repeat } from '../../base/repeat.ts';
-import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import { applyConfigMap } from '../../kubernetes/client/object-records.ts';
@@ -29,12 +28,12 @@ export const recordRef = refIn(resources.configMaps, metadata);
 
 export async function readRecord(client: ApiClient): Promise<AlertsRecord> {
   const found = await client.find(recordRef);
-  const failures = stringAt(found, 'data', 'failures').split('\n').filter(Boolean);
+  const failures = (found?.data?.failures ?? '').split('\n').filter(Boolean);
   return {
-    alerts: parseAlerts(stringAt(found, 'data', 'alerts')),
-    sightings: stringAt(found, 'data', 'sightings'),
+    alerts: parseAlerts(found?.data?.alerts ?? ''),
+    sightings: found?.data?.sightings ?? '',
     failures,
-    failing: stringAt(found, 'data', 'failing').split(' '),
+    failing: (found?.data?.failing ?? '').split(' '),
   };
 }
 

@@ -107,5 +107,3 @@ export async function requireRestartable(site: ClaimContext, claim: ClaimObject)
 export function cancelCommand({ namespace, name }: Parameters<typeof claimRefOf>[0]): string {
   return `kubectl -n ${namespace} annotate pvc ${name} ${replacementAnnotation}-`;
 }
-
-export { selectedNodeAnnotation } from '../../kubernetes/controllers/volumes/external-volumes.ts';

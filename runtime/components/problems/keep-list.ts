@@ -6,7 +6,6 @@
 import type { Problem } from '../../base/problems/problem.ts';
 import { delayOf, withoutLog } from '../../base/problems/problem.ts';
 import { repeat } from '../../base/repeat.ts';
-import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import { applyConfigMap } from '../../kubernetes/client/object-records.ts';
@@ -35,7 +34,7 @@ const lastingSeconds = 600;
 /** `keeper` is '' while the site has no lasting problem. */
 export async function readListRecord(client: Pick<ApiClient, 'find'>) {
   const found = await client.find(recordRef);
-  return { keeper: stringAt(found, 'data', 'keeper'), sightings: stringAt(found, 'data', 'sightings') };
+  return { keeper: found?.data?.keeper ?? '', sightings: found?.data?.sightings ?? '' };
 }
 
 export class SiteList {

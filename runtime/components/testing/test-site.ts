@@ -37,8 +37,6 @@ export interface SiteOptions {
   readonly clock?: Clock;
 }
 
-export type TestSite = Awaited<ReturnType<typeof openTestSite>>;
-
 export async function openTestSite(t: Test, options: SiteOptions = {}) {
   const cluster = options.isVirtual
     ? await openVirtualCluster(t)

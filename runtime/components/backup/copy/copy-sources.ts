@@ -9,8 +9,8 @@ import {
   overrunAnnotation,
   snapshotOwnerAnnotation,
 } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
-import { annotationOf } from '../../../kubernetes/controllers/volumes/local-state.ts';
 import { restoreIdOf } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
+import { annotationOf } from '../../manifests/objects/annotations.ts';
 import type { ReadJob } from '../calls.ts';
 import { annotate, claimRefOf } from '../claims.ts';
 import { placeOnDisk, readThroughRepository } from '../replace/node-jobs.ts';

@@ -26,15 +26,11 @@ export function nodeForUnused(
   nodes: readonly NodeObject[],
   source: Pick<SavedVolume, 'node' | 'namespace'>,
 ): string | undefined {
-  const ready = nodes.filter(isReady);
+  const ready = nodes.filter((node) => hasCondition(node, 'Ready'));
   if (ready.some(({ metadata }) => metadata.name === source.node)) return source.node;
   const names = ready
     .filter((node) => fitOf({ containers: [] }, node) === 'run')
     .map(({ metadata }) => metadata.name)
     .sort();
   return names[crc32(source.node ?? source.namespace) % names.length];
-}
-
-export function isReady(node: NodeObject): boolean {
-  return hasCondition(node, 'Ready');
 }

@@ -2,12 +2,12 @@
 
 import { messageOf } from '../../../base/message-of.ts';
 import { repeat, retry } from '../../../base/repeat.ts';
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { annotationOf } from '../../../kubernetes/api/objects/object-state.ts';
-import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ClaimObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { annotationOf, hasCondition } from '../../../kubernetes/api/objects/object-state.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { keyOf, refIn, resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform } from '../../../kubernetes/client/writes.ts';
+import { selectedNodeAnnotation } from '../../../kubernetes/controllers/volumes/external-volumes.ts';
 import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import {
   awaitedNodesAnnotation,
@@ -17,12 +17,12 @@ import {
   restoreIdOf,
 } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
 import { backupCalls } from '../calls.ts';
-import { placedUsersOf, selectedNodeAnnotation, stopPods } from '../claims.ts';
+import { placedUsersOf, stopPods } from '../claims.ts';
 import type { BackupContext } from '../site.ts';
 import { followingClaims } from '../site.ts';
 import { nodeOf } from '../volumes/plan-volumes.ts';
 import { accessRef, type Order, orderObject, orderRef, readOrders } from './orders.ts';
-import { isReady, placeIfUnused } from './place-claim.ts';
+import { placeIfUnused } from './place-claim.ts';
 
 const roundMilliseconds = 2_000;
 /** A restored site waits this long for its other machines. */
@@ -79,7 +79,7 @@ export class Restores {
   }
 
   /** Returns whether there are orders. */
-  async #round(marked: readonly ApiObject[]): Promise<boolean> {
+  async #round(marked: readonly ClaimObject[]): Promise<boolean> {
     const { client } = this.#site;
     for (const claim of marked) await this.#releaseForScheduling(claim);
     const orders = await readOrders(client);
@@ -97,7 +97,7 @@ export class Restores {
         this.#running.get(id)?.abort();
         this.#running.delete(id);
         for (const ref of [accessRef(id), orderRef(id)]) await perform(client, { kind: 'remove', ref });
-      } else if (!this.#running.has(id) && stringAt(claim, 'status', 'phase') === 'Bound') {
+      } else if (!this.#running.has(id) && claim.status?.phase === 'Bound') {
         const ending = new AbortController();
         this.#running.set(id, ending);
         void this.#restore(order, claim, AbortSignal.any([ending.signal, this.#term.signal]));
@@ -106,23 +106,26 @@ export class Restores {
     return orders.length > 0;
   }
 
-  async #releaseForScheduling(claim: ApiObject): Promise<void> {
+  async #releaseForScheduling(claim: ClaimObject): Promise<void> {
     const { client, clock } = this.#site;
     if (awaitedNodesOf(claim) === 0) return;
-    const ready = this.#term.informers.of(resources.nodes).lister.all().filter(isReady).length;
+    const ready = this.#term.informers
+      .of(resources.nodes)
+      .lister.all()
+      .filter((node) => hasCondition(node, 'Ready')).length;
     if (ready < awaitedNodesOf(claim) && clock.now() - this.#began < joiningMilliseconds) return;
     const body = { metadata: { annotations: { [awaitedNodesAnnotation]: null } } };
     await client.patch(refIn(resources.persistentVolumeClaims, claim.metadata), { kind: 'merge', body });
   }
 
   /** Until a claim is filled, backups lack it. So one that no pod asks for gets a node here. */
-  async #placeUnused({ source }: Order, claim: ApiObject): Promise<void> {
-    const isPlaced = stringAt(claim, 'spec', 'volumeName') || annotationOf(claim, selectedNodeAnnotation);
+  async #placeUnused({ source }: Order, claim: ClaimObject): Promise<void> {
+    const isPlaced = claim.spec?.volumeName || annotationOf(claim, selectedNodeAnnotation);
     const isEarly = this.#site.clock.now() - this.#began < podsMilliseconds;
     if (!isPlaced && !isEarly && awaitedNodesOf(claim) === 0) await placeIfUnused(this.#site, claim, source);
   }
 
-  async #restore(first: Order, claim: ApiObject, signal: AbortSignal): Promise<void> {
+  async #restore(first: Order, claim: ClaimObject, signal: AbortSignal): Promise<void> {
     const { client } = this.#site;
     let order = first;
     const note = async (change: Partial<Order>): Promise<void> => {
@@ -145,12 +148,12 @@ export class Restores {
   }
 
   /** A replicated volume is filled where its pod waits, so that it need not change its writer. */
-  async #nodeFor(claim: ApiObject): Promise<string> {
+  async #nodeFor(claim: ClaimObject): Promise<string> {
     const { client, members } = this.#site;
-    const name = stringAt(claim, 'spec', 'volumeName');
+    const name = claim.spec?.volumeName ?? '';
     const volume = await client.get(refIn(resources.persistentVolumes, { name }));
     const [pod] = recordOf(volume) === null ? [] : await placedUsersOf(this.#site, claim);
-    const node = stringAt(pod, 'spec', 'nodeName') || nodeOf(volume, members.isOnline);
+    const node = pod?.spec?.nodeName || nodeOf(volume, members.isOnline);
     if (node === undefined) throw new Error('No node has its volume: see "trivet volumes".');
     return node;
   }

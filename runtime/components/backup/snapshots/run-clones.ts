@@ -7,8 +7,8 @@ import { AdminRefusal } from '../../../admin/server.ts';
 import { backoff } from '../../../base/backoff.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { repeat } from '../../../base/repeat.ts';
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { isSet, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ClaimObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { isDeleted } from '../../../kubernetes/api/objects/object-state.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { eventRecorder, type RecordEvent } from '../../../kubernetes/client/machinery/record-events.ts';
 import { keyOf, resources } from '../../../kubernetes/client/object-ref.ts';
@@ -72,7 +72,7 @@ export class Clones {
     const claims = this.#term.informers.of(resources.persistentVolumeClaims);
     const failure = 'the clones of PVCs could not be read';
     await repeat({ ...this.#term, ...followingClaims(claims), failure }, async () => {
-      const all = claims.lister.all().filter((claim) => !isSet(claim.metadata, 'deletionTimestamp'));
+      const all = claims.lister.all().filter((claim) => !isDeleted(claim));
       const waiting = all.filter((claim) => awaitsCopy(claim) && snapshotSetOf(claim) === '');
       const uids = new Set(waiting.map(({ metadata }) => metadata.uid));
       this.#failures = new Map([...this.#failures].filter(([uid]) => uids.has(uid)));
@@ -83,7 +83,7 @@ export class Clones {
     });
   }
 
-  async #try(claim: ApiObject): Promise<void> {
+  async #try(claim: ClaimObject): Promise<void> {
     const { clock, signal } = this.#term;
     const { uid } = claim.metadata;
     const { count = 0, dueAt = 0 } = this.#failures.get(uid) ?? {};
@@ -104,7 +104,7 @@ export class Clones {
   }
 
   /** Returns null while the claim waits for a pod, or if it gets its volume in another way. */
-  async #findPlace(claim: ApiObject): Promise<{ readonly node: string | undefined } | null> {
+  async #findPlace(claim: ClaimObject): Promise<{ readonly node: string | undefined } | null> {
     const { informers } = this.#term;
     const [classes, volumes, pods] = [
       informers.of(resources.storageClasses),
@@ -112,16 +112,14 @@ export class Clones {
       informers.of(resources.pods),
     ];
     await Promise.all([classes.synced, volumes.synced, pods.synced]);
-    const storageClass = findClass(classes.lister.all(), stringAt(claim, 'spec', 'storageClassName'));
+    const storageClass = findClass(classes.lister.all(), claim.spec?.storageClassName ?? '');
     if (storageClass === null || volumesFor(claim, volumes.lister.all()).length > 0) return null;
     const users = pods.lister.inNamespace(claim.metadata.namespace ?? '').filter((pod) => uses(pod, claim));
-    const node = [...users.map((pod) => stringAt(pod, 'spec', 'nodeName')), selectedNodeOf(claim)].find(
-      Boolean,
-    );
+    const node = [...users.map((pod) => pod.spec?.nodeName), selectedNodeOf(claim)].find(Boolean);
     return node === undefined && waitsForPod(storageClass) ? null : { node };
   }
 
-  async #fill(target: ApiObject, node: string | undefined): Promise<void> {
+  async #fill(target: ClaimObject, node: string | undefined): Promise<void> {
     const site = this.#site;
     if (cloneSourceOf(target) === '')
       throw refusal(
@@ -146,7 +144,7 @@ export class Clones {
   }
 }
 
-function sourceOf(claim: ApiObject) {
+function sourceOf(claim: ClaimObject) {
   const { dataSource, dataSourceRef = dataSource } = claimSpecOf(claim);
   return { kind: dataSourceRef?.kind, name: dataSourceRef?.name };
 }
@@ -155,7 +153,7 @@ function sourceOf(claim: ApiObject) {
  * Whether a snapshot's copy was given up, or left out of a restored site. Filling it now would give it the
  * files of another time.
  */
-function isHollowSnapshot(claim: ApiObject): boolean {
+function isHollowSnapshot(claim: ClaimObject): boolean {
   const hasFiles = snapshotTimeOf(claim) !== '' || isBegun(claim);
   return snapshotSetOf(claim) !== '' && !hasFiles && !replacementIdOf(claim) && !restoreIdOf(claim);
 }

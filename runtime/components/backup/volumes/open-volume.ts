@@ -2,8 +2,7 @@
 
 import { askHelper } from '../../../base/helper.ts';
 import { setInterval } from '../../../base/host/time.ts';
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ClaimObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import type { PersistentVolume } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { isVolumeOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
@@ -33,11 +32,11 @@ export function requireNode({ runningNode, nodeName }: BackupContext): RunningNo
 /** The volume stays open until `stack` is disposed. */
 export async function openVolume(
   site: BackupContext,
-  claim: ApiObject,
+  claim: ClaimObject,
   stack: AsyncDisposableStack,
   holder = 'backup',
 ): Promise<OpenVolume> {
-  const name = stringAt(claim, 'spec', 'volumeName');
+  const name = claim.spec?.volumeName ?? '';
   const volume = await site.client.get({ ...resources.persistentVolumes, namespace: '', name });
   // The claim may have been created anew since the job was planned.
   if (!isVolumeOf(claim, volume))

@@ -88,7 +88,7 @@ export function useView<Value>(name: string, query: Record<string, string> = {},
         failure,
         value: value ?? (last.path === path && !isRefused ? last.value : undefined),
       }));
-      timer = setTimeout(poll, seconds * 1000);
+      timer = window.setTimeout(poll, seconds * 1000);
     };
     void poll();
     document.addEventListener('visibilitychange', poll);

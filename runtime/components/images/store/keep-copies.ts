@@ -1,5 +1,6 @@
 /** Makes this node's blobs agree with the catalog: fetches loaded images, and deletes what nobody needs. */
 
+import { backoff } from '../../../base/backoff.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { type Problem, problemOf, thisNode } from '../../../base/problems/problem.ts';
 import { repeat } from '../../../base/repeat.ts';
@@ -50,9 +51,8 @@ export class Copies {
         ),
       ]);
       this.#failedRounds = this.#problems.length > 0 ? this.#failedRounds + 1 : 0;
-      return this.#failedRounds === 0
-        ? roundMilliseconds
-        : Math.min(this.#failedRounds * 5_000, roundMilliseconds);
+      if (this.#failedRounds === 0) return roundMilliseconds;
+      return backoff(this.#failedRounds - 1, { first: 5_000, max: roundMilliseconds, growth: 'linear' });
     });
   }
 

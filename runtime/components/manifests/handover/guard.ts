@@ -9,12 +9,12 @@ import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-co
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { keyOf, refIn, resources, splitKey } from '../../../kubernetes/client/object-ref.ts';
 import { formatGate, gateAnnotation, gateOf } from '../../../kubernetes/controllers/volumes/handover-gate.ts';
-import { annotationOf } from '../../../kubernetes/controllers/volumes/local-state.ts';
 import { writtenClaims } from '../../../kubernetes/controllers/writers/claim-use.ts';
 import { recordingMilliseconds } from '../../contacts/calls.ts';
 import { hasEnded } from '../../problems/application-problems.ts';
 import type { KeeperOptions } from '../apply/manifests-keeper.ts';
 import { reasonOf } from '../apply/object-applier.ts';
+import { annotationOf } from '../objects/annotations.ts';
 import { subjectOf } from '../objects/workloads.ts';
 import { isTask } from '../plan/plan-hook.ts';
 import { endWorkloads } from '../rollback/end-workloads.ts';

@@ -7,8 +7,8 @@ import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts'
 import { objectAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { canonicalQuantity } from '../../../kubernetes/api/schemas/quantity.ts';
 import { bytesOf, claimSpecOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
-import { annotationOf } from '../../../kubernetes/controllers/volumes/local-state.ts';
 import { reboundAnnotation } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
+import { annotationOf } from '../objects/annotations.ts';
 
 export function followRebound(manifest: ApiObject, live: ApiObject | null): ApiObject {
   if (live?.kind !== 'PersistentVolumeClaim' || annotationOf(live, reboundAnnotation) === '') return manifest;

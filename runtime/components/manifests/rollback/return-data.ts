@@ -15,7 +15,6 @@ import {
   snapshotSetOf,
 } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
 import { claimOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
-import { annotationOf } from '../../../kubernetes/controllers/volumes/local-state.ts';
 import {
   holdOf,
   restoreAnnotation,
@@ -24,6 +23,7 @@ import {
 import { inventoryRef, keysIn } from '../apply/inventory.ts';
 import type { KeeperOptions } from '../apply/manifests-keeper.ts';
 import { type Handover, type ReleaseData, setsOf } from '../handover/record.ts';
+import { annotationOf } from '../objects/annotations.ts';
 import { formsOf } from '../objects/forms.ts';
 import { parseKey } from '../objects/object-key.ts';
 import { subjectOf, subjectOfKey } from '../objects/workloads.ts';

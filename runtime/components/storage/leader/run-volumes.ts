@@ -2,11 +2,12 @@
 
 import { repeat } from '../../../base/repeat.ts';
 import { growsByItself } from '../../../kubernetes/api/objects/class-marks.ts';
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ApiObject, ClaimObject, VolumeObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { isDeleted } from '../../../kubernetes/api/objects/object-state.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { Durations } from '../../../kubernetes/client/machinery/durations.ts';
+import { nodeOf } from '../../../kubernetes/client/machinery/pod-state.ts';
 import { eventRecorder, type RecordEvent } from '../../../kubernetes/client/machinery/record-events.ts';
 import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform } from '../../../kubernetes/client/writes.ts';
@@ -26,7 +27,7 @@ import type { Machine } from './placement.ts';
 import { planClaim, requestedBytesOf, volumeNameOf, whyRefused } from './plan-claim.ts';
 import { isFenced, isMisplaced, isStranded, wantsFastFailover } from './plan-pods.ts';
 import { isStalled, type ObservedVolume, planVolume } from './plan-volume.ts';
-import { isReleased, isTerminating, nodeOf, StorageView } from './site.ts';
+import { isReleased, StorageView } from './site.ts';
 import { measureStalled, stalledAnnotation } from './stalled-times.ts';
 
 export interface VolumesOptions {
@@ -111,7 +112,7 @@ export class VolumeKeeper {
     return null;
   }
 
-  async #keep(volume: ApiObject, site: StorageView): Promise<ApiObject | null> {
+  async #keep(volume: VolumeObject, site: StorageView): Promise<ApiObject | null> {
     const record = recordOf(volume);
     if (record === null) return null;
     const copies = record.copies.map((copy) => ({
@@ -129,17 +130,17 @@ export class VolumeKeeper {
     const health = volumeHealthRecord.encode(healthOf({ ...seen, record: next ?? record }, titleOf(volume)));
     const notes = { [healthAnnotation]: health, [stalledAnnotation]: stalled.annotation };
     const isNoted = Object.entries(notes).every(
-      ([name, text]) => stringAt(volume.metadata, 'annotations', name) === text,
+      ([name, text]) => (volume.metadata.annotations?.[name] ?? '') === text,
     );
     if (next === null && isNoted) return null;
     const { metadata, ...rest } = next === null ? volume : withRecord(volume, next);
-    const annotations = { ...objectAt(metadata, 'annotations'), ...notes };
+    const annotations = { ...metadata.annotations, ...notes };
     const object = { ...rest, metadata: { ...metadata, annotations } };
     return await this.#options.client.update<unknown>(resources.persistentVolumes, object);
   }
 
   #observe(
-    volume: ApiObject,
+    volume: VolumeObject,
     record: VolumeRecord,
     site: StorageView,
     stalled: ReadonlyMap<number, number>,
@@ -158,7 +159,7 @@ export class VolumeKeeper {
       strandedMilliseconds: areStranded ? this.#durations.of(`stranded ${volume.metadata.uid}`) : 0,
       origin: originOf(clusterId, volume),
       machines,
-      userNodes: site.usersOf(title).flatMap((pod) => (isTerminating(pod) ? [] : nodeOf(pod))),
+      userNodes: site.usersOf(title).flatMap((pod) => (isDeleted(pod) ? [] : nodeOf(pod))),
       requestedBytes: isBound
         ? Math.max(requestedBytesOf(claim), ownSizeOf(claim, volume, record, machines))
         : 0,
@@ -183,15 +184,14 @@ export class VolumeKeeper {
     return null;
   }
 
-  async #provision(claim: ApiObject, site: StorageView): Promise<ApiObject | null> {
+  async #provision(claim: ClaimObject, site: StorageView): Promise<ApiObject | null> {
     const { client, clusterId, settings } = this.#options;
     const { clock, random } = this.#context;
-    const storageClass = this.#informers.classes.lister.byKey(stringAt(claim, 'spec', 'storageClassName'));
+    const storageClass = this.#informers.classes.lister.byKey(claim.spec?.storageClassName ?? '');
     if (storageClass?.provisioner !== replicatedProvisioner || !settings().enabled) return null;
-    if (stringAt(claim, 'spec', 'volumeName') !== '' || isTerminating(claim)) return null;
+    if (claim.spec?.volumeName || isDeleted(claim)) return null;
     // The binder sets this annotation when the claim has a pod, and no existing volume fits.
-    const isAsked =
-      stringAt(claim.metadata, 'annotations', 'volume.kubernetes.io/storage-provisioner') !== '';
+    const isAsked = (claim.metadata.annotations?.['volume.kubernetes.io/storage-provisioner'] ?? '') !== '';
     const result =
       whyRefused(claim, storageClass) ??
       (isAsked ? planClaim({ claim, storageClass, site, clusterId, random: random() }) : null);
@@ -207,13 +207,13 @@ export class VolumeKeeper {
 
 /** Returns 0 unless the volume grows by itself, and is getting full. */
 function ownSizeOf(
-  claim: ApiObject,
-  volume: ApiObject,
+  claim: ClaimObject,
+  volume: VolumeObject,
   record: VolumeRecord,
   machines: readonly Machine[],
 ): number {
   if (!growsByItself(claim)) return 0;
   const rooms = record.copies.map(({ node }) => machines.find(({ name }) => name === node)?.freeBytes ?? 0);
-  const neededBytes = Number(stringAt(volume, 'metadata', 'annotations', neededAnnotation)) || 0;
+  const neededBytes = Number(volume.metadata.annotations?.[neededAnnotation]) || 0;
   return grownSize(record, neededBytes, Math.min(...rooms));
 }

@@ -96,6 +96,3 @@ export function claimKeys(pod: PodObject): readonly string[] {
 export function isReleased(volume: ApiObject): boolean {
   return holderOf(volume)?.state === 'released';
 }
-
-export { isDeleted as isTerminating } from '../../../kubernetes/api/objects/object-state.ts';
-export { nodeOf } from '../../../kubernetes/client/machinery/pod-state.ts';

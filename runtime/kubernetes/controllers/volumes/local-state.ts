@@ -17,8 +17,6 @@ export const enforceAnnotation = 'trivet.local/enforce-size';
 
 type Volume = VolumeObject | PersistentVolume;
 
-export { annotationOf };
-
 export function isLocalVolume(volume: Volume): boolean {
   return annotationOf(volume, provisionerAnnotation) === localProvisioner;
 }
