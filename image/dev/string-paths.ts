@@ -24,6 +24,13 @@ const permitted: readonly string[] = [
   `${kubernetes}/controllers/writers/service-calls.ts`,
   `${components}/certificates/wanted-secrets.ts`,
   `${components}/fast-failover.ts`,
+  // A source, or a recipe that is not strict, can bring manifests of any shape.
+  `${components}/manifests/`,
+  'image/builder/application/',
+  // Users write recipes, and the files package.json of their projects.
+  'image/builder/containers/node/follow-imports.ts',
+  'image/builder/recipe/parse.ts',
+  'image/builder/secrets/require-no-secrets.ts',
   // A request of a fleet can name any kind, also a custom one.
   `${components}/fleet/requests/find-objects.ts`,
   // The protected paths of an HTTPRoute must be found even if the route was refused as invalid.
@@ -36,10 +43,6 @@ const permitted: readonly string[] = [
 
 /** Files and folders that are not converted yet. Do not add to this list. */
 const pending: readonly string[] = [
-  'image/base/',
-  'image/builder/',
-  'runtime/config/',
-  `${components}/manifests/`,
   `${kubernetes}/api/named-devices.ts`,
   `${kubernetes}/controllers/volumes/copy-marks.ts`,
   `${components}/alerts/watch-site.ts`,

@@ -2,13 +2,15 @@
  * Labels the claims that a release or an undo leaves without a use, so that the status can name them. The
  * label outlasts later releases, and removing it ends the notice.
  */
+
 import { type Problem, problemOf } from '../../../base/problems/problem.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { isDeleted } from '../../../kubernetes/api/objects/object-state.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { keyOf, refIn, resources } from '../../../kubernetes/client/object-ref.ts';
 import { usedClaims } from '../../../kubernetes/controllers/writers/claim-use.ts';
 import { hasEnded } from '../../problems/application-problems.ts';
-import { isTerminating, pruneAnnotation } from '../plan/plan-manifests.ts';
+import { pruneAnnotation } from '../plan/plan-manifests.ts';
 import { claimsIn } from '../prepare/listed-claims.ts';
 import { readRules } from '../trial/read-rules.ts';
 
@@ -41,9 +43,7 @@ export async function readDroppedClaims(client: ApiClient): Promise<readonly Pro
   const { items } = await client.list({ ...allClaims, labelSelector: droppedLabel });
   const staying = items.filter(
     (claim) =>
-      claim.spec?.volumeName &&
-      !isTerminating(claim) &&
-      claim.metadata.annotations?.[pruneAnnotation] !== 'true',
+      claim.spec?.volumeName && !isDeleted(claim) && claim.metadata.annotations?.[pruneAnnotation] !== 'true',
   );
   const problems: Problem[] = [];
   for (const [namespace, claims] of Map.groupBy(staying, ({ metadata }) => metadata.namespace ?? '')) {

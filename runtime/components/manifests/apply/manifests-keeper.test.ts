@@ -2,6 +2,7 @@ import t, { type Test } from 'tap';
 import { pause } from '../../../base/clock.ts';
 import { createLog } from '../../../base/logging/log.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { isDeleted } from '../../../kubernetes/api/objects/object-state.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { openInformers } from '../../../kubernetes/client/machinery/informers.ts';
 import { type ResourceName, resources } from '../../../kubernetes/client/object-ref.ts';
@@ -10,7 +11,7 @@ import { openCluster } from '../../../kubernetes/controllers/testing/open-cluste
 import { until } from '../../../testing/until.ts';
 import { signLasting } from '../../certificates/lasting-certificate.ts';
 import { partOfLabel } from '../../manifest-labels.ts';
-import { isTerminating, pruneAnnotation } from '../plan/plan-manifests.ts';
+import { pruneAnnotation } from '../plan/plan-manifests.ts';
 import { fastClock } from '../testing/fast-clock.ts';
 import { imageInventory, inventoryRef, setIdOf } from './inventory.ts';
 import { ManifestsKeeper } from './manifests-keeper.ts';
@@ -154,7 +155,7 @@ t.test('removed objects are deleted, unless they hold user data or belong to oth
   await until('the old object is deleted', async () => (await find(resources.configMaps, 'old')) === null);
   await until('the disposable claim is deleted', async () => {
     const found = await find(resources.persistentVolumeClaims, 'disposable');
-    return found === null || isTerminating(found);
+    return found === null || isDeleted(found);
   });
   await allApplied(1);
   t.ok(await find(resources.configMaps, 'foreign'));
@@ -163,7 +164,7 @@ t.test('removed objects are deleted, unless they hold user data or belong to oth
     [resources.namespaces, 'n', ''],
   ] as const) {
     const found = await find(of, name, namespace);
-    t.ok(found !== null && !isTerminating(found), `${name} stays`);
+    t.ok(found !== null && !isDeleted(found), `${name} stays`);
   }
 });
 

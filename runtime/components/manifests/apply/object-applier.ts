@@ -3,8 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Log } from '../../../base/logging/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
-import type { ApiObject, ObjectLike } from '../../../kubernetes/api/objects/object-bytes.ts';
-import type { PartialObjectMetadata } from '../../../kubernetes/api/schemas/generated/types/meta-v1.ts';
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { ApiError } from '../../../kubernetes/api/status.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
@@ -146,7 +145,7 @@ function contentOf({ metadata, status: _, ...rest }: ApiObject): object {
   return { ...rest, labels: metadata.labels, annotations: metadata.annotations };
 }
 
-function hasOtherManagers({ metadata }: ObjectLike<PartialObjectMetadata>, own: string): boolean {
+function hasOtherManagers({ metadata }: ApiObject, own: string): boolean {
   return (metadata.managedFields ?? []).some(({ manager }) => manager !== own);
 }
 

@@ -2,7 +2,7 @@
  * Keeps the garbage collector from deleting claims, volumes and namespaces together with a pruned object that
  * owns them, directly or through others. They get the namespace `kube-system` as a further owner.
  */
-import type { ObjectLike } from '../../../kubernetes/api/objects/object-bytes.ts';
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import type { PartialObjectMetadata } from '../../../kubernetes/api/schemas/generated/types/meta-v1.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { discoverResources } from '../../../kubernetes/client/discover.ts';
@@ -39,10 +39,7 @@ export async function spareData(
 
 async function ownerSearch(client: ApiClient, pruned: ReadonlySet<string>) {
   const { resources: served } = await discoverResources(client);
-  const search = async (
-    { metadata }: ObjectLike<PartialObjectMetadata>,
-    seen = new Set<string>(),
-  ): Promise<boolean> => {
+  const search = async ({ metadata }: ApiObject, seen = new Set<string>()): Promise<boolean> => {
     for (const { apiVersion, kind, name, uid } of metadata.ownerReferences ?? []) {
       // The claim of an ephemeral volume is meant to end with its pod.
       if (seen.has(uid) || (kind === 'Pod' && apiVersion === 'v1')) continue;

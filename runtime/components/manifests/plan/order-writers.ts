@@ -2,6 +2,7 @@
  * Orders the steps by which a claim passes from one workload to another, in a release or in its undo. The
  * old writer has ended before the new one is applied. Pure.
  */
+import { isDeleted } from '../../../kubernetes/api/objects/object-state.ts';
 import { isSet, listAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { cloneSourceOf } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
@@ -10,7 +11,7 @@ import { hasEnded, idOf, ownerOf } from '../../problems/application-problems.ts'
 import type { Refusal } from '../apply/inventory.ts';
 import { subjectOfKey } from '../objects/workloads.ts';
 import type { Observation } from './observe.ts';
-import { isTerminating, type ManifestsPlan, type Removal, type WantedObject } from './plan-manifests.ts';
+import type { ManifestsPlan, Removal, WantedObject } from './plan-manifests.ts';
 
 export interface WriterOrder {
   /** These workloads are not applied yet. */
@@ -55,7 +56,7 @@ export function orderWriters(
     [...gainedClaims(apply), ...copiedClaims(apply, wanted)].map((claim) => ({ what: apply.key, claim })),
   );
   const removed = new Set(removals.map(({ key }) => key));
-  const ending = dropped.filter(({ key, live }) => removed.has(key) || isTerminating(live));
+  const ending = dropped.filter(({ key, live }) => removed.has(key) || isDeleted(live));
   const podsOf = Map.groupBy(
     pods.filter((pod) => !hasEnded(pod)),
     (pod) => idOf(ownerOf(pod)),

@@ -1,12 +1,14 @@
 /** Decides the next action for the hook whose turn it is. Pure. */
+
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { isDeleted } from '../../../kubernetes/api/objects/object-state.ts';
 import { objectAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { stringifyJson } from '../../../kubernetes/api/schemas/json-text.ts';
 import { deletePoliciesOf } from '../objects/annotations.ts';
 import { endOf, hashOf, isJob, runOf, withRun } from './job-runs.ts';
 import { isCreatedOnce, keptFieldsOf } from './kept-fields.ts';
 import type { HookStep } from './plan-helm-releases.ts';
-import { holdsData, isPartOf, isTerminating, withLabel } from './plan-manifests.ts';
+import { holdsData, isPartOf, withLabel } from './plan-manifests.ts';
 
 export type HookAction =
   | { readonly kind: 'apply'; readonly body: ApiObject }
@@ -31,13 +33,13 @@ const wait = (reason: string): HookAction => ({ kind: 'wait', reason });
 export function planHook({ kind, event, hook: { manifest } }: HookStep, facts: HookFacts): HookAction {
   const { live, setId } = facts;
   const isOwn = live === null || isPartOf(live, setId);
-  if (kind === 'delete') return live === null || !isOwn || isTerminating(live) ? done : remove;
+  if (kind === 'delete') return live === null || !isOwn || isDeleted(live) ? done : remove;
   const content = contentOf(manifest);
   const run = `${content}-${facts.run}-${event}`;
   const body = withRun(withoutExpiry(manifest), run);
   const apply: HookAction = { kind: 'apply', body: isOwn ? withLabel(body, setId) : body };
   if (live === null) return apply;
-  if (isTerminating(live)) return wait('The old object is still being deleted.');
+  if (isDeleted(live)) return wait('The old object is still being deleted.');
   if (runOf(live) === run) return isTask(live) ? awaitEnd(live, facts.nowMilliseconds) : done;
   if (!isTask(live) && keptFieldsOf(manifest).length > 0) return isCreatedOnce(manifest) ? done : apply;
   if (!isTask(live))

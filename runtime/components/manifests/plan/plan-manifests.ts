@@ -3,6 +3,7 @@
  */
 
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { isDeleted } from '../../../kubernetes/api/objects/object-state.ts';
 import { textEntriesAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { ObjectRef } from '../../../kubernetes/client/object-ref.ts';
 import { controllerAnnotations, mayRestrict } from '../../ingress/routes/protections.ts';
@@ -135,7 +136,7 @@ function applyOf(
   const isUnchanged =
     live !== null && (live.metadata.resourceVersion === appliedVersion || isCreatedOnce(manifest));
   const isDue = job === undefined ? !isUnchanged : job.action === 'apply' || job.action === 'replace';
-  if (place === null || !isDue || isTerminating(live)) return [];
+  if (place === null || !isDue || isDeleted(live)) return [];
   if (job !== undefined)
     return [
       { key, manifest, place, live, job, force: true, body: withRun(withLabel(manifest, setId), job.run) },
@@ -151,7 +152,7 @@ function applyOf(
 function problemOf({ key, manifest, place, live }: WantedObject): Refusal[] {
   const { apiVersion, kind } = manifest;
   if (place === null) return [{ what: key, reason: `The API has no kind ${kind} in ${apiVersion} yet.` }];
-  return isTerminating(live) ? [{ what: key, reason: 'The old object is still being deleted.' }] : [];
+  return isDeleted(live) ? [{ what: key, reason: 'The old object is still being deleted.' }] : [];
 }
 
 /** `keep`: the object stays, and the inventory still lists it. `forget`: the inventory drops it. */
@@ -165,7 +166,7 @@ function fateOf(
   if (isKept(live)) return 'keep';
   const isProtected = protectedKinds.includes(parseKey(key).kind) && place.group === '';
   const mayGo = !isProtected || annotationOf(live, pruneAnnotation) === 'true';
-  return mayGo && !isInUse && !isTerminating(live) ? 'remove' : 'keep';
+  return mayGo && !isInUse && !isDeleted(live) ? 'remove' : 'keep';
 }
 
 /** These kinds contain data of users. */
@@ -183,10 +184,6 @@ export function steersTraffic(kind: string): boolean {
 
 export function isKept(object: ApiObject): boolean {
   return annotationOf(object, 'helm.sh/resource-policy') === 'keep';
-}
-
-export function isTerminating(object: ApiObject | null): boolean {
-  return Boolean(object?.metadata.deletionTimestamp);
 }
 
 export function isPartOf({ metadata }: ApiObject, setId: string): boolean {

@@ -1,21 +1,14 @@
 /** Plans one pass over a list that is back after an undo. Pure. */
 
-import type { ObjectLike } from '../../../kubernetes/api/objects/object-bytes.ts';
-import type { PartialObjectMetadata } from '../../../kubernetes/api/schemas/generated/types/meta-v1.ts';
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { isDeleted } from '../../../kubernetes/api/objects/object-state.ts';
 import { helmReleasesIn, type InventoryContent } from '../apply/inventory.ts';
 import { annotationOf, eventsOf } from '../objects/annotations.ts';
 import type { ManifestList } from '../read/manifest-list.ts';
 import { isJob, nameRun, runOf } from './job-runs.ts';
 import { isTemporary, planHelmReleases } from './plan-helm-releases.ts';
 import { contentOf, isTask } from './plan-hook.ts';
-import {
-  holdsData,
-  isPartOf,
-  isTerminating,
-  planManifests,
-  pruneAnnotation,
-  type WantedObject,
-} from './plan-manifests.ts';
+import { holdsData, isPartOf, planManifests, pruneAnnotation, type WantedObject } from './plan-manifests.ts';
 import { retainingClaims } from './retaining-claims.ts';
 import type { RoundFacts, RoundPlan } from './round.ts';
 
@@ -41,7 +34,7 @@ export function planUndo({ origin, mayBeEmpty }: ManifestList, facts: RoundFacts
   const ownRuns = [...started.values(), ...helmReleases.map(({ progress }) => progress.run)];
   const foreignRuns = wanted.flatMap(({ key, place, live }) => {
     const isForeign = runOf(live) !== '' && !ownRuns.some((run) => runOf(live).includes(run));
-    const goes = place && live && isTask(live) && isForeign && isPartOf(live, setId) && !isTerminating(live);
+    const goes = place && live && isTask(live) && isForeign && isPartOf(live, setId) && !isDeleted(live);
     return goes ? { key, place, uid: live.metadata.uid ?? '' } : [];
   });
   const { urgent = [], other = [] } = Object.groupBy(plan.removals, ({ place }) =>
@@ -94,7 +87,7 @@ function finishHelmReleases(
  * Whether a custom object probably stands for data: by its kind, or because its operator has something to
  * delete with it. Others, such as routes and policies, must go, or the undo would repair nothing.
  */
-export function standsForData(live: ObjectLike<PartialObjectMetadata> | null): boolean {
+export function standsForData(live: ApiObject | null): boolean {
   if (!live?.apiVersion.includes('.') || annotationOf(live, pruneAnnotation) === 'true') return false;
   const hasFinalizer = !live.apiVersion.includes('.k8s.io/') && Boolean(live.metadata.finalizers?.length);
   return (

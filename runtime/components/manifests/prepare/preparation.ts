@@ -3,6 +3,7 @@
 import { backoff } from '../../../base/backoff.ts';
 import { randomBytes } from '../../../base/host/random.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { isDeleted } from '../../../kubernetes/api/objects/object-state.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { ApiError } from '../../../kubernetes/api/status.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
@@ -22,7 +23,7 @@ import { isJob } from '../plan/job-runs.ts';
 import { isCreatedOnce } from '../plan/kept-fields.ts';
 import { observe } from '../plan/observe.ts';
 import { isTask } from '../plan/plan-hook.ts';
-import { holdsData, isTerminating } from '../plan/plan-manifests.ts';
+import { holdsData } from '../plan/plan-manifests.ts';
 import type { ManifestList } from '../read/manifest-list.ts';
 import type { ReleaseRecord } from '../state/state.ts';
 import { refusalFinding } from '../trial/assess-release.ts';
@@ -218,7 +219,7 @@ async function findRefusals(
   const { wanted } = await observe(client, objects.filter(canBeCheckedAlone(objects)), []);
   const findings: Finding[] = [];
   for (const { key, manifest, place, live } of wanted) {
-    if (place === null || isTerminating(live) || (live && isCreatedOnce(manifest))) continue;
+    if (place === null || isDeleted(live) || (live && isCreatedOnce(manifest))) continue;
     try {
       await client.patch(place, {
         kind: 'apply',

@@ -1,5 +1,6 @@
 /** Ends workloads of a list, so that their programs meet no data of another release. */
 
+import { isDeleted } from '../../../kubernetes/api/objects/object-state.ts';
 import { isStopped } from '../../../kubernetes/api/service-commands.ts';
 import { type ResourceName, resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform, removalOf } from '../../../kubernetes/client/writes.ts';
@@ -8,7 +9,7 @@ import { setIdOf } from '../apply/inventory.ts';
 import type { KeeperOptions } from '../apply/manifests-keeper.ts';
 import { spareData } from '../apply/spare-data.ts';
 import { parseKey } from '../objects/object-key.ts';
-import { isPartOf, isTerminating } from '../plan/plan-manifests.ts';
+import { isPartOf } from '../plan/plan-manifests.ts';
 import type { TrialSite } from '../trial/trial-site.ts';
 
 type Options = KeeperOptions & { readonly site: TrialSite };
@@ -41,7 +42,7 @@ export async function endWorkloads(
     const live = await client.find(ref);
     if (live !== null && !isPartOf(live, setIdOf(inventory))) ending.delete(subject);
     else if (live !== null && isStopped(live)) stopped.add(subject);
-    else if (live !== null && !isTerminating(live)) {
+    else if (live !== null && !isDeleted(live)) {
       const { uid = '' } = live.metadata;
       await spareData(client, new Set([uid]), true);
       await perform(client, { kind: 'remove', ref, options: { uid, propagation: 'Background' } });
@@ -53,7 +54,7 @@ export async function endWorkloads(
     [...namespaces].map((namespace) => client.list({ ...resources.pods, namespace })),
   );
   const all = pods.flatMap(({ items }) => items);
-  for (const pod of all.filter((one) => stopped.has(idOf(ownerOf(one))) && !isTerminating(one)))
+  for (const pod of all.filter((one) => stopped.has(idOf(ownerOf(one))) && !isDeleted(one)))
     await perform(client, removalOf(resources.pods, pod));
   const runs = all.some((pod) => {
     const owner = idOf(ownerOf(pod));

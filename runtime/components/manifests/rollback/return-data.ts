@@ -6,6 +6,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { isDeleted } from '../../../kubernetes/api/objects/object-state.ts';
 import { objectAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { keyOf, refIn, resources, splitKey } from '../../../kubernetes/client/object-ref.ts';
@@ -27,7 +28,6 @@ import { annotationOf } from '../objects/annotations.ts';
 import { formsOf } from '../objects/forms.ts';
 import { parseKey } from '../objects/object-key.ts';
 import { subjectOf, subjectOfKey } from '../objects/workloads.ts';
-import { isTerminating } from '../plan/plan-manifests.ts';
 import { claimsToCopy } from '../prepare/listed-claims.ts';
 import type { ManifestList } from '../read/manifest-list.ts';
 import type { ReleaseRecord, Snapshots } from '../state/state.ts';
@@ -177,7 +177,7 @@ export async function settleSnapshots(
 ): Promise<void> {
   for (const claim of informers.of(resources.persistentVolumeClaims).lister.all()) {
     const isOwn = snapshotSetOf(claim) !== '' && annotationOf(claim, snapshotOwnerAnnotation) === inventory;
-    if (isOwn && !keptSets.includes(snapshotSetOf(claim)) && !isTerminating(claim))
+    if (isOwn && !keptSets.includes(snapshotSetOf(claim)) && !isDeleted(claim))
       await perform(client, removalOf(resources.persistentVolumeClaims, claim));
     if (restoreIdOf(claim) !== holdOf(inventory)) continue;
     const body = { metadata: { annotations: { [restoreAnnotation]: null } } };
