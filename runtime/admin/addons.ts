@@ -1,4 +1,4 @@
-/** The administration methods that show addons and clean up after them. */
+/** The answer to `addons`. */
 
 export interface AddonStatus {
   readonly name: string;
@@ -15,11 +15,4 @@ export interface AddonsAnswer {
   readonly addons: readonly AddonStatus[];
   /** Full sentences about the nodes whose state is unknown. */
   readonly warnings: readonly string[];
-}
-
-declare module './methods.ts' {
-  interface AdminMethods {
-    addons: { params: Empty; result: AddonsAnswer };
-    'addons.cleanUp': { params: { name: string; deleteData: boolean }; result: Empty };
-  }
 }

@@ -6,7 +6,8 @@ import type net from 'node:net';
 import { randomUUID } from '../base/host/random.ts';
 import { connect } from '../base/host/sockets.ts';
 import { clearTimeout, setTimeout } from '../base/host/time.ts';
-import type { AdminArguments, AdminEvent, AdminMethod, AdminResult, UncheckedParams } from './methods.ts';
+import type { AdminArguments, AdminEvent, AdminMethod, AdminResult } from './methods.ts';
+import type { UncheckedParams } from './protocol.ts';
 import { type AdminAnswer, LineSplitter, operatorMethod } from './protocol.ts';
 
 export type AdminErrorCode = 'unreachable' | 'timeout' | 'closed' | 'refused';

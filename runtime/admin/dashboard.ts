@@ -25,12 +25,3 @@ export const linksPath = '/trivet/dashboard/links';
 
 /** The ConfigMap with the addresses at which browsers reach nodes, by the nodes' names. */
 export const addressesName = { namespace: 'kube-system', name: 'trivet-dashboard' } as const;
-
-declare module './methods.ts' {
-  interface AdminMethods {
-    'dashboard.links': {
-      params: { user?: string | undefined; groups?: readonly string[] };
-      result: DashboardLinks;
-    };
-  }
-}

@@ -5,10 +5,13 @@
  */
 import type { Problem } from '../base/problems/problem.ts';
 
+/** Parameters as they arrive. Any program can send them. */
+export type UncheckedParams = Readonly<Record<string, unknown>>;
+
 export interface AdminRequest {
   readonly id: string;
   readonly method: string;
-  readonly params: Readonly<Record<string, unknown>>;
+  readonly params: UncheckedParams;
 }
 
 export type AdminAnswer =
@@ -25,6 +28,11 @@ export const operatorMethod = 'operator';
 
 /** The longest line that either side accepts. */
 export const maxLineCharacters = 8 * 1024 * 1024;
+
+/** An event that tells a person how a request advances. */
+export interface Progress {
+  readonly text: string;
+}
 
 export type NodeRole = 'voter' | 'standby' | 'spare';
 

@@ -1,4 +1,4 @@
-/** The administration methods of the addon `remote-access`. */
+/** The limits and the status of the addon `remote-access`. */
 
 /** The longest opening. A site that needs more has the setting `open=always`. */
 export const maxOpenMinutes = 1_440;
@@ -18,12 +18,4 @@ export interface RemoteAccessStatus {
   readonly fingerprint: string;
   /** One sentence about this machine. */
   readonly text: string;
-}
-
-declare module './methods.ts' {
-  interface AdminMethods {
-    'remote-access.status': { params: Empty; result: RemoteAccessStatus };
-    'remote-access.open': { params: { minutes: number }; result: RemoteAccessStatus };
-    'remote-access.close': { params: Empty; result: RemoteAccessStatus };
-  }
 }

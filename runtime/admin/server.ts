@@ -6,8 +6,13 @@ import tty from 'node:tty';
 import { chmodSync, existsSync, mkdirSync, openSync, unlinkSync } from '../base/host/files.ts';
 import { connect, createServer } from '../base/host/sockets.ts';
 import { messageOf } from '../base/message-of.ts';
-import type { AdminMethod, AdminResult, UncheckedParams } from './methods.ts';
-import { type AdminAnswer, type AdminRequest, LineSplitter, operatorMethod } from './protocol.ts';
+import {
+  type AdminAnswer,
+  type AdminRequest,
+  LineSplitter,
+  operatorMethod,
+  type UncheckedParams,
+} from './protocol.ts';
 
 /** A handler's refusal: `code` is for programs, the message for people. */
 export class AdminRefusal extends Error {
@@ -40,21 +45,6 @@ export interface AdminCall {
 }
 
 export type AdminHandler = (call: AdminCall) => Promise<unknown>;
-
-/** Handlers for some of the methods. */
-export type AdminHandlers = {
-  readonly [Method in AdminMethod]?: (
-    params: UncheckedParams,
-    call: AdminCall,
-  ) => AdminResult<Method> | Promise<AdminResult<Method>>;
-};
-
-/** Returns null if the method is served elsewhere. */
-export function dispatch(handlers: AdminHandlers, call: AdminCall): Promise<unknown> | null {
-  // The client chooses the name, which could be `constructor`.
-  const handler = Object.hasOwn(handlers, call.method) ? handlers[call.method as AdminMethod] : undefined;
-  return handler === undefined ? null : new Promise((resolve) => resolve(handler(call.params, call)));
-}
 
 /** A request of the agent itself, which is never cancelled. */
 export function localCall(method: string, params: UncheckedParams = {}): AdminCall {

@@ -18,12 +18,3 @@ export interface SiteShutdown {
   readonly machines: readonly MachineOutcome[];
   readonly sentences: readonly string[];
 }
-
-declare module './methods.ts' {
-  interface AdminMethods {
-    /** Without `confirm`, it only says what it would do. With `isUrgent`, pods get only a few seconds. */
-    'site.shutdown': { params: { confirm: string | null; isUrgent?: boolean }; result: SiteShutdown };
-    /** The part of `site.shutdown` that needs the peer port. Null asks all members, and changes nothing. */
-    'members.shutdown': { params: { names: readonly string[] | null }; result: readonly MachineOutcome[] };
-  }
-}

@@ -1,13 +1,6 @@
 /** The request that every planned restart sends first, so that pods get their grace periods. */
 import { type AgentAddress, askAgent } from './client.ts';
 
-declare module './methods.ts' {
-  interface AdminMethods {
-    /** Answers when this machine's pods have ended. They start again unless the machine stops soon. */
-    'pods.stop': { params: Empty; result: Empty };
-  }
-}
-
 /** The longest grace period of five minutes, and the time of the critical pods after it. */
 export const stopPodsMilliseconds = 360_000;
 /** The time limit for a request that stops pods before it answers. */

@@ -6,12 +6,11 @@
 
 import path from 'node:path';
 import type { AdminMethod, AdminResult } from '../admin/methods.ts';
+import { dispatch } from '../admin/methods.ts';
 import type { LogsAnswer } from '../admin/protocol.ts';
 import {
   type AdminCall,
-  type AdminHandlers,
   type AdminServer,
-  dispatch,
   localCall,
   serveAdminConsole,
   serveAdminSocket,
@@ -38,6 +37,7 @@ import { SystemMethods } from './administration/system-methods.ts';
 import { applyTimeServers } from './apply-time-servers.ts';
 import { forgetKeptSecrets, forgetSecrets } from './forget-secrets.ts';
 import type { Joining } from './joining.ts';
+import { agentMethods } from './methods.ts';
 import { findRefusal, startRefusing } from './refusing.ts';
 import { keepMallocTrimmed, settleAfterStart } from './settle.ts';
 import { connectServiceManager, type ServiceManager } from './systemd.ts';
@@ -175,10 +175,10 @@ export class Running {
     return this.#system.problems().map(sentencesOf);
   }
 
-  readonly #handlers: AdminHandlers = {
-    join: async (_params, call) => {
+  readonly #handlers = agentMethods.serveSome({
+    join: async (params, call) => {
       this.#joining ??= this.#openJoining();
-      return (await this.#joining).serve(call);
+      return (await this.#joining).serve(params, call);
     },
     logs: (params, call) =>
       params.unit === 'audit'
@@ -189,7 +189,7 @@ export class Running {
       const { dataDirectory, datastore } = this.#loaded.config;
       return checkHardware(dataDirectory, datastore.electionMilliseconds);
     },
-  };
+  });
 
   async answer(call: AdminCall): Promise<unknown> {
     const answer = () =>

@@ -6,6 +6,8 @@ import { createLog } from '../base/logging/log.ts';
 import { type ConfigPaths, loadConfig } from '../config/load.ts';
 import { joinFile, memberFile } from '../config/member-file.ts';
 import { Joining } from './joining.ts';
+import { dispatch } from '../admin/methods.ts';
+import { agentMethods } from './methods.ts';
 
 const token = `t1-${'0'.repeat(8)}-${'1'.repeat(32)}-${'2'.repeat(32)}`;
 const introduction = { clusterName: 'edge', clusterId: '0'.repeat(16), caCertificate: '', objection: null };
@@ -42,7 +44,8 @@ function handler(t: Test, steps: readonly Formation[], meanwhile: (home: string)
   const params = { addresses: ['192.0.2.1', '192.0.2.2:7000'], token, timeoutSeconds: 60 };
   const call = { method: 'join', operator: null, emit: (event: unknown) => told.push(event) };
   const { signal } = new AbortController();
-  const join = (more: object = {}) => joining.serve({ ...call, params: { ...params, ...more }, signal });
+  const handlers = agentMethods.serveSome({ join: (valid, asked) => joining.serve(valid, asked) });
+  const join = (more: object = {}) => dispatch(handlers, { ...call, params: { ...params, ...more }, signal })!;
   return { home, told, join, restarts: () => restarts, config: () => loaded.config };
 }
 

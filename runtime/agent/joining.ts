@@ -6,7 +6,7 @@
  */
 
 import { stringify } from 'yaml';
-import * as z from 'zod';
+import type { ValidParams } from '../admin/methods.ts';
 import type { ClusterStatus, Formation, JoinAnswer } from '../admin/protocol.ts';
 import { type AdminCall, AdminRefusal } from '../admin/server.ts';
 import { makeDirectoryDurably, syncDirectory, writeFileDurably } from '../base/files/durable.ts';
@@ -18,20 +18,12 @@ import { loadIdentity } from '../cluster/identity.ts';
 import { loadAuthorities, loadOwnCluster, type OwnCluster } from '../cluster/members/membership.ts';
 import type { LoadedConfig } from '../config/load.ts';
 import { joinFile } from '../config/member-file.ts';
-import { addressSchema, maxAddresses, tokenSchema } from '../config/schema.ts';
+import { maxAddresses } from '../config/schema.ts';
 import { defaultPeerPort, parseEndpoint } from '../peers/address-book.ts';
 import { type Endpoint, formatEndpoint } from '../peers/endpoint.ts';
 import { caHashOf, parseToken, type Token } from '../peers/token.ts';
 import { splitBundle } from '../peers/trust.ts';
 import type { NodeId } from '../raft/types.ts';
-
-export const joinParams = z.object({
-  addresses: z.array(addressSchema).min(1).max(16),
-  token: tokenSchema,
-  timeoutSeconds: z.int().min(1).max(3_600),
-  witness: z.boolean().optional(),
-});
-type JoinParams = z.infer<typeof joinParams>;
 
 export interface JoiningOptions {
   readonly log: Log;
@@ -59,25 +51,19 @@ export class Joining {
   }
 
   /** Serves the request `join`. Rejects with `AdminRefusal`, whose message says what to do. */
-  async serve({ params, emit, signal }: AdminCall): Promise<JoinAnswer> {
-    const checked = joinParams.safeParse(params);
-    if (!checked.success) {
-      const { path: [field, place] = [], message } = checked.error.issues[0] ?? {};
-      const given = field === 'addresses' && place !== undefined ? `, entry ${Number(place) + 1}` : '';
-      throw new AdminRefusal('invalid', `${String(field)}${given}: ${message}`);
-    }
+  async serve(params: ValidParams<'join'>, { emit, signal }: AdminCall): Promise<JoinAnswer> {
     if (this.#isBusy) throw new AdminRefusal('busy', 'This machine is joining a cluster already.');
     this.#isBusy = true;
     try {
       const tell = (text: string): void => emit({ text });
-      const answer = await this.#join(checked.data, tell, signal);
+      const answer = await this.#join(params, tell, signal);
       return this.#options.loaded().config.node.witness ? { ...answer, isWitness: true } : answer;
     } finally {
       this.#isBusy = false;
     }
   }
 
-  async #join(params: JoinParams, tell: Tell, signal: AbortSignal): Promise<JoinAnswer> {
+  async #join(params: ValidParams<'join'>, tell: Tell, signal: AbortSignal): Promise<JoinAnswer> {
     const deadline = monotonicNow() + params.timeoutSeconds * 1000;
     const token = parseToken(params.token)!;
     const member = this.#checkOwnState(await this.#options.status(), token);
@@ -125,7 +111,7 @@ export class Joining {
    * after a boot.
    */
   async #find(
-    { addresses }: JoinParams,
+    { addresses }: ValidParams<'join'>,
     token: Token,
     deadline: number,
     tell: Tell,
@@ -147,7 +133,7 @@ export class Joining {
   }
 
   /** Writes the cluster into the configuration, and starts the machine as a node. */
-  async #begin({ introduction }: Found, { addresses, token, witness }: JoinParams): Promise<void> {
+  async #begin({ introduction }: Found, { addresses, token, witness }: ValidParams<'join'>): Promise<void> {
     const { clusterName, clusterId } = introduction;
     const { restart, loaded, log } = this.#options;
     const { home, config } = loaded();

@@ -1,8 +1,10 @@
 /** The answers of an agent whose machine does not know its cluster yet. They tell the user what to do. */
 
+import { dispatch } from '../admin/methods.ts';
 import type { ClusterStatus } from '../admin/protocol.ts';
-import { type AdminHandlers, AdminRefusal, dispatch, localCall } from '../admin/server.ts';
+import { AdminRefusal, localCall } from '../admin/server.ts';
 import { os } from '../base/host/system.ts';
+import { clusterMethods } from '../cluster/methods.ts';
 import type { LoadedConfig } from '../config/load.ts';
 import { describeNode } from './administration/node-info.ts';
 
@@ -44,11 +46,11 @@ export async function answerWaiting(
   method: string,
   reason = explainWaiting(loaded),
 ): Promise<unknown> {
-  const handlers: AdminHandlers = {
+  const handlers = clusterMethods.serveSome({
     ping: () => ({}),
     status: () => waitingStatus(loaded, undefined, reason),
     'node.info': () => describeNode({ id: '', name: nameOf(loaded) }),
-  };
+  });
   const answer = dispatch(handlers, localCall(method));
   if (answer === null) throw new AdminRefusal('waiting', reason);
   return answer;

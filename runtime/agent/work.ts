@@ -3,11 +3,14 @@
  * while its configuration changes.
  */
 
+import { dispatch } from '../admin/methods.ts';
 import type { ClusterStatus, SettingsAnswer } from '../admin/protocol.ts';
-import { type AdminCall, AdminRefusal, dispatch } from '../admin/server.ts';
+import { type AdminCall, AdminRefusal } from '../admin/server.ts';
 import { clearInterval, setInterval } from '../base/host/time.ts';
 import type { Log } from '../base/logging/log.ts';
 import { withoutLogs } from '../base/problems/sentences.ts';
+import { blankMethods } from '../cluster/backup/methods.ts';
+import { findOwners } from '../components/runner/components.ts';
 import type { ConfigInForce } from '../config/cluster-settings.ts';
 import type { LoadedConfig } from '../config/load.ts';
 import { realClock } from '../datastore/clock.ts';
@@ -17,6 +20,7 @@ import { type SigningOrder, SigningRefused } from '../kubernetes/controllers/cer
 import { ApiPort } from './api/port.ts';
 import { CoreClient } from './core/core-client.ts';
 import { openExternalStore } from './core/data-store.ts';
+import { findOwnRow } from './methods.ts';
 import { SiteCheck } from './site-check.ts';
 import type { ServiceManager } from './systemd.ts';
 import { answerWaiting, explainWaiting, waitingStatus } from './waiting.ts';
@@ -97,14 +101,14 @@ export async function startNode(
   return {
     answer: async (call) => {
       const { method, emit, signal } = call;
-      const params = method === 'team' || method === 'token' ? { ...call.params, by: call.key } : call.params;
-      const ofApi = api.answer(call);
+      const row = findOwnRow(method);
+      const ofApi = api.answer(call, row ? [] : await findOwners(method));
       if (ofApi !== null) return await ofApi;
-      if (method.startsWith('restore.')) {
+      if (blankMethods.row(method)) {
         const { machineMethods } = await import('../components/backup/restore/machine-methods.ts');
-        const ofMachine = dispatch(machineMethods(config), call);
-        if (ofMachine !== null) return await ofMachine;
+        return await dispatch(machineMethods(config), call);
       }
+      const params = row?.namesCaller ? { ...call.params, by: call.key } : call.params;
       const answer = await core.request(method, params, { emit, signal });
       if (method === 'status' && check.refusal !== '')
         return {

@@ -1,7 +1,7 @@
 /** Formats the output of `trivet dashboard --grafana`: a provisioning file with one data source. Pure. */
 
 import { stringify } from 'yaml';
-import type { GrafanaAccess } from '../components/monitoring/start.ts';
+import type { GrafanaAccess } from '../components/monitoring/methods.ts';
 import type { ClusterDescription } from './clusters/running-clusters.ts';
 
 const head = `# A file for Grafana's folder provisioning/datasources. Its token can only read metrics.

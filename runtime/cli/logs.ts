@@ -29,8 +29,10 @@ const dataDirectory = '/var/lib/trivet';
 /** @param open opens a connection. With `follow`, it is called again if the connection is lost */
 export async function printLogs(
   open: () => Promise<LogSource>,
-  { unit, follow, lines, previous }: LogsOptions,
+  { unit: name, follow, lines, previous }: LogsOptions,
 ): Promise<void> {
+  // The agent refuses a unit that it does not have.
+  const unit = name as AdminParams<'logs'>['unit'];
   let source = await open();
   try {
     const first = await source.ask({ unit, lines, previous });

@@ -2,6 +2,7 @@
 
 import { readFileSync, statSync } from 'node:fs';
 import { type AgentAddress, askAgent } from '../admin/client.ts';
+import type { ValidParams } from '../admin/methods.ts';
 import { messageOf } from '../base/message-of.ts';
 import { previousRelease } from '../base/previous-release.ts';
 import {
@@ -9,7 +10,7 @@ import {
   operatorFingerprint,
   provideOperatorKey,
 } from '../cluster/operator/operator-key.ts';
-import type { TeamAnswer, TeamParams } from '../cluster/team/protocol.ts';
+import type { TeamAnswer } from '../cluster/team/protocol.ts';
 import { decodeText } from '../config/decode-text.ts';
 import { operatorSchema } from '../config/operators-schema.ts';
 import { operatorRoles } from '../config/team.ts';
@@ -45,7 +46,7 @@ export async function operatorsCommand(input: Input, agent: () => AgentAddress):
 async function settleIssued(
   input: Input,
   agent: () => AgentAddress,
-  removal: Extract<TeamParams, { action: 'remove' }>,
+  removal: Extract<ValidParams<'team'>, { action: 'remove' }>,
   answer: TeamAnswer,
 ): Promise<{ readonly answer: TeamAnswer; readonly failure?: string }> {
   const { name, revokesIssued } = removal;
@@ -94,7 +95,7 @@ function printOwnKey(input: Input): void {
   }
 }
 
-function readParams(operation: string, words: readonly string[], input: Input): TeamParams {
+function readParams(operation: string, words: readonly string[], input: Input): ValidParams<'team'> {
   const [name = '', key = ''] = words;
   if (operation === 'list' && words.length === 0) return { action: 'list' };
   if (operation === 'remove' && words.length === 1)

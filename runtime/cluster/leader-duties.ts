@@ -3,6 +3,7 @@
  * roster, assigns the roles, and collects the reports of all members.
  */
 
+import type { Empty, ValidParams } from '../admin/methods.ts';
 import type { ApiKeysAnswer, AuthorityAnswer, ClusterStatus } from '../admin/protocol.ts';
 import { clearInterval, dateNow, monotonicNow, setInterval } from '../base/host/time.ts';
 import { statusForPreviousRelease } from '../base/previous-release.ts';
@@ -16,7 +17,6 @@ import type { NodeId, RaftStatus } from '../raft/types.ts';
 import { agreedTime } from './agreed-time.ts';
 import { type CertificateAuthority, hashOfBundle, sealText } from './certificates/authority.ts';
 import {
-  type AuthorityParams,
   describeAuthority,
   endOverlap,
   finishRotation,
@@ -26,7 +26,6 @@ import {
 import { type Duty, DutyRound } from './duty-round.ts';
 import { closeInTime } from './enrolment/handler.ts';
 import {
-  type ApiKeysParams,
   advanceApiKeys,
   describeApiKeys,
   retireSigningKeys,
@@ -36,7 +35,7 @@ import { makeApiKeys, proxyName } from './keys/api-keys.ts';
 import type { MemberContext } from './member-context.ts';
 import { readFeatures, switchFeaturesOn } from './members/features.ts';
 import { Liveness } from './members/liveness.ts';
-import { beginRemoval, finishRemovals, type RemoveParams } from './members/removal.ts';
+import { beginRemoval, finishRemovals } from './members/removal.ts';
 import { type Report, type ReportAnswer, ReportBook, roleIn } from './members/reports.ts';
 import { reinstateMembers, retireMember } from './members/retirement.ts';
 import { RoleKeeper } from './members/role-keeper.ts';
@@ -189,7 +188,7 @@ export class LeaderDuties {
   }
 
   /** Carries out an operator's action on the CA. Runs on the leader. Throws `RpcError` or `StoreError`. */
-  async authority({ action, overlapSeconds }: AuthorityParams): Promise<AuthorityAnswer> {
+  async authority({ action, overlapSeconds }: ValidParams<'ca'>): Promise<AuthorityAnswer> {
     if (this.#context.replica.status().role !== 'leader')
       throw new RpcError('notLeader', 'This node does not lead.');
     const own = this.#options.ownReport().authority;
@@ -203,7 +202,7 @@ export class LeaderDuties {
    * Carries out an operator's action on the keys of the Kubernetes API. Runs on the leader. Throws `RpcError`
    * or `StoreError`.
    */
-  async apiKeys({ action }: ApiKeysParams): Promise<ApiKeysAnswer> {
+  async apiKeys({ action }: ValidParams<'api-keys'>): Promise<ApiKeysAnswer> {
     if (this.#context.replica.status().role !== 'leader')
       throw new RpcError('notLeader', 'This node does not lead.');
     if (action === 'rotate') await rotateApiKeys(this.#context, 'asked');
@@ -212,7 +211,7 @@ export class LeaderDuties {
   }
 
   /** Removes a node. Throws `StoreError`, or `RpcError`, for example if this node does not lead. */
-  async remove(params: RemoveParams): Promise<RemovedMember> {
+  async remove(params: ValidParams<'node.remove'>): Promise<RemovedMember> {
     const status = this.#context.replica.status();
     if (status.role !== 'leader') throw new RpcError('notLeader', 'This node does not lead.');
     const now = monotonicNow();
@@ -220,7 +219,7 @@ export class LeaderDuties {
   }
 
   /** Retires a replaced node. Throws like `remove`. */
-  async retire(params: { readonly id: string }): Promise<object> {
+  async retire(params: { readonly id: string }): Promise<Empty> {
     const status = this.#context.replica.status();
     if (status.role !== 'leader') throw new RpcError('notLeader', 'This node does not lead.');
     const now = monotonicNow();

@@ -2,13 +2,14 @@ import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { rootCertificates } from 'node:tls';
 import t, { type Test } from 'tap';
+import type { ValidParams } from '../admin/methods.ts';
 import { BackgroundFiles } from '../base/files/background-files.ts';
 import { createLog } from '../base/logging/log.ts';
 import type { ConfigInForce } from '../config/cluster-settings.ts';
 import { configSchema } from '../config/schema.ts';
 import { lookAtSettings } from '../config/source-files.ts';
 import type { MemberContext } from './member-context.ts';
-import { partsFor, type SettingsParams, serveSettings } from './settings.ts';
+import { partsFor, serveSettings } from './settings.ts';
 import { openSettingsKeeper } from './settings-keeper.ts';
 
 interface Operation {
@@ -43,7 +44,7 @@ function makeLeader(text: string | null, lost = 0, role = 'leader', part = 'sett
       },
     },
   } as unknown as MemberContext;
-  const serve = (params: SettingsParams) => serveSettings(context, params);
+  const serve = (params: ValidParams<'settings'>) => serveSettings(context, params);
   return { view: context.replica.machine.view, serve, heard, stored: () => stored, writes: () => writes };
 }
 
@@ -62,7 +63,7 @@ t.test('serveSettings tries again after a conflict, and keeps settings of newer 
 
 t.test('serveSettings writes no invalid change, and gives up after several conflicts', async (t) => {
   const leader = makeLeader(null);
-  const refused: readonly (readonly [SettingsParams, RegExp])[] = [
+  const refused: readonly (readonly [ValidParams<'settings'>, RegExp])[] = [
     [{ action: 'set', key: 'roles.voters', value: 4 }, /roles\.voters: must be odd.*Nothing was changed/],
     [{ action: 'set', key: 'roles.voters', value: null }, /roles\.voters: /],
     [

@@ -4,7 +4,7 @@
  * settings and applies them on a node. Runs on the leader.
  */
 
-import * as z from 'zod';
+import type { ValidParams } from '../admin/methods.ts';
 import type { SettingsAnswer } from '../admin/protocol.ts';
 import { explainEndedRelease } from '../base/kubernetes-release.ts';
 import { addonsSchema } from '../config/addons/schema.ts';
@@ -38,15 +38,6 @@ const text = new TextEncoder();
 export const settingsKeyOf = (part: SharedPart): Uint8Array => text.encode(`${ownPrefix}${part}`);
 const maxAttempts = 5;
 
-const key = z.string().min(1).max(100);
-export const settingsParams = z.discriminatedUnion('action', [
-  z.object({ action: z.literal('list') }),
-  z.object({ action: z.literal('set'), key, value: z.json() }),
-  z.object({ action: z.literal('merge'), key, value: z.record(z.string(), z.json()) }),
-  z.object({ action: z.literal('unset'), key }),
-]);
-export type SettingsParams = z.infer<typeof settingsParams>;
-
 /**
  * Returns the stored text, which is passed on unchanged: a newer version may have written settings that this
  * version does not know.
@@ -61,7 +52,10 @@ export function readSettings(
 }
 
 /** Carries out the action and returns the settings afterwards. Throws `RpcError` or `StoreError`. */
-export async function serveSettings(context: MemberContext, params: SettingsParams): Promise<SettingsAnswer> {
+export async function serveSettings(
+  context: MemberContext,
+  params: ValidParams<'settings'>,
+): Promise<SettingsAnswer> {
   // Other nodes may be behind, or hold no data at all.
   if (context.replica.status().role !== 'leader')
     throw new RpcError('notLeader', 'This node does not lead: try again.');
@@ -103,7 +97,7 @@ export function partsFor(view: StateView, known: FurtherParts): FurtherParts {
 
 async function change(
   context: MemberContext,
-  params: Exclude<SettingsParams, { action: 'list' }>,
+  params: Exclude<ValidParams<'settings'>, { action: 'list' }>,
 ): Promise<void> {
   const part = partOf(params.key);
   const settingsKey = settingsKeyOf(part);
@@ -130,7 +124,7 @@ async function change(
 /**
  * Returns the changed settings. Throws `RpcError` if the key is unknown or not set, or the value is invalid.
  */
-function changed(settings: Settings, params: Exclude<SettingsParams, { action: 'list' }>): Settings {
+function changed(settings: Settings, params: Exclude<ValidParams<'settings'>, { action: 'list' }>): Settings {
   if (params.action === 'unset') {
     if (!Object.hasOwn(settings, params.key))
       throw new RpcError(
@@ -150,7 +144,10 @@ function changed(settings: Settings, params: Exclude<SettingsParams, { action: '
 }
 
 /** Returns the settings of an addon after a change. Null removes a setting. Throws `RpcError`. */
-function merged(stored: unknown, { key, value }: Extract<SettingsParams, { action: 'merge' }>): Settings {
+function merged(
+  stored: unknown,
+  { key, value }: Extract<ValidParams<'settings'>, { action: 'merge' }>,
+): Settings {
   const addon = addonOfKey(key);
   if (addon === null)
     throw new RpcError(

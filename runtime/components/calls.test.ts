@@ -12,7 +12,7 @@ import { sharingCalls } from './images/system/calls.ts';
 import { powerCalls } from './power/calls.ts';
 import { openingCalls } from './remote-access/calls.ts';
 import { rolloutCalls } from './rollout/calls.ts';
-import { CallTable } from './runner/call-table.ts';
+import { byteStream, CallTable } from './runner/call-table.ts';
 import { peerWith } from './runner/testing/peer.ts';
 import { slotCalls } from './slots/calls.ts';
 import { storageCalls } from './storage/calls.ts';
@@ -38,7 +38,7 @@ const tables = [
   powerCalls,
 ];
 const rows = tables.flatMap((table) =>
-  Object.entries<{ params: z.ZodType; result: z.ZodType | 'stream' }>(table.rows),
+  Object.entries<{ params?: z.ZodType; result: z.ZodType | typeof byteStream }>(table.rows),
 );
 
 const hash = 'ab'.repeat(32);
@@ -206,7 +206,9 @@ const exchanges = [...ofPower, ...since030, ...since040, ...ofDeletedPods, ...of
 /** Returns the request as the handler gets it, and the answer as the caller gets it. */
 async function exchange([name, params, result]: Exchange) {
   const row = new Map(rows).get(name)!;
-  const table = new CallTable({ call: { ...row, result: row.result === 'stream' ? z.null() : row.result } });
+  const table = new CallTable({
+    call: { ...row, result: row.result instanceof z.ZodType ? row.result : z.null() },
+  });
   let request: unknown;
   const calls = table.serve({
     call: async (given) => {
@@ -214,7 +216,7 @@ async function exchange([name, params, result]: Exchange) {
       return result;
     },
   });
-  const answer = await table.send(peerWith(calls), 'n1', 'call', params, new AbortController().signal);
+  const answer = await table.send(peerWith(calls), 'n1', 'call', params as never, new AbortController().signal);
   return { request, answer };
 }
 

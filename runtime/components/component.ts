@@ -2,8 +2,8 @@
 
 import type { Worker } from 'node:worker_threads';
 import type { AddonsAnswer } from '../admin/addons.ts';
+import type { Served } from '../admin/methods.ts';
 import type { ClusterStatus } from '../admin/protocol.ts';
-import type { AdminHandlers } from '../admin/server.ts';
 import type { Clock } from '../base/clock.ts';
 import type { Log } from '../base/logging/log.ts';
 import type { Problem } from '../base/problems/problem.ts';
@@ -64,8 +64,9 @@ export interface RunningComponent {
   readonly waitsFor?: () => string | null;
   /** For `trivet addons`: facts such as the addresses in use, one line each. */
   readonly details?: () => readonly string[];
-  readonly methods?: AdminHandlers;
-  /** Requests from the same component on other nodes (`serve` in `runner/call-table.ts`). */
+  /** From `serve` of the table in its `methods.ts`. */
+  readonly methods?: Served;
+  /** Requests from the same component on other nodes (`serve` of the table in its `calls.ts`). */
   readonly calls?: Readonly<Record<string, NodeCall>>;
   /** Pages below `nodes/NAME/proxy`, by the first part of their path. */
   readonly pages?: Readonly<Record<string, PageFolder>>;

@@ -20,10 +20,8 @@ export interface Declaration {
    * that lack the component never take. `workloads` is for components that must run on one node together.
    */
   readonly lease?: 'workloads';
-  /** The administration methods that it answers. They are refused while it does not run. */
-  readonly methods?: readonly string[];
-  /** The methods that it answers even before the API has started, which may need a quorum. */
-  readonly earlyMethods?: readonly string[];
+  /** Whether its folder has a `methods.ts`. Its methods are refused while it does not run. */
+  readonly hasMethods?: boolean;
   /**
    * Whether it needs nothing but its machine and a quorum, so that an update fails its trial if it keeps
    * waiting. Others may wait for the uplink or for a pod, and only their crashes count.

@@ -60,6 +60,11 @@ t.test('each declaration is in the list, and has its code', async (t) => {
     t.strictSame(globSync(`*/**/${file}`, { cwd }).map(path.dirname).sort(), folders, file);
 });
 
+t.test('the declarations say which components have methods', async (t) => {
+  const folders = declarations.flatMap(({ name, folder = name, hasMethods }) => (hasMethods ? folder : []));
+  t.strictSame(globSync('*/**/methods.ts', { cwd }).map(path.dirname).sort(), folders.sort());
+});
+
 t.test('no two declarations have the same code of a problem', async (t) => {
   for (const { problems = {} } of declarations)
     for (const [code, entry] of Object.entries(problems)) t.equal(entryOf(code), entry, code);

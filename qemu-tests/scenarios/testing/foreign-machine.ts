@@ -66,7 +66,7 @@ export async function waitForShell(machine: Machine): Promise<void> {
 declare module '../../../runtime/admin/methods.ts' {
   interface AdminMethods {
     /** Only the foreign machine of the tests serves this. */
-    run: { params: { command: string }; result: Result };
+    run: { params: { command: string }; valid: never; result: Result; event: never };
   }
 }
 

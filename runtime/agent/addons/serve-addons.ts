@@ -2,9 +2,8 @@
  * Answers `trivet addons` and `trivet disable`. The nodes are asked each time, so that no state is stored.
  */
 
-import * as z from 'zod';
 import type { AddonStatus, AddonsAnswer } from '../../admin/addons.ts';
-import { checkParams } from '../../admin/check-params.ts';
+import type { ValidParams } from '../../admin/methods.ts';
 import { AdminRefusal } from '../../admin/server.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { Problem } from '../../base/problems/problem.ts';
@@ -26,7 +25,6 @@ interface Node {
 
 /** A node that takes longer to answer is reported as silent. */
 const limitMilliseconds = 10_000;
-const cleanUpParams = z.object({ name: z.enum(addonNames), deleteData: z.boolean() });
 
 /** The addons on this node. Other nodes read them at `nodes/NAME/proxy/addons/status`. */
 export function ownAddons({ runner, services }: Node): readonly AddonStatus[] {
@@ -92,8 +90,10 @@ async function askNode({ server }: NodeServices, node: string): Promise<NodeRepo
 }
 
 /** Removes what a disabled addon has left in the cluster. Rejects with `AdminRefusal`. */
-export async function cleanUpAddon({ runner, services }: Node, params: Readonly<Record<string, unknown>>) {
-  const { name, deleteData } = checkParams(cleanUpParams, params);
+export async function cleanUpAddon(
+  { runner, services }: Node,
+  { name, deleteData }: ValidParams<'addons.cleanUp'>,
+) {
   const again = `Repeat: trivet disable ${name}${deleteData ? ' --delete-data' : ''}`;
   if (runner.statusOf(name).state !== 'disabled')
     throw new AdminRefusal('busy', `${name} still runs on this node, so nothing was removed. ${again}`);

@@ -2,43 +2,9 @@
 import { type AdminCall, AdminRefusal } from '../../admin/server.ts';
 import type { Log } from '../../base/logging/log.ts';
 import { redactAndCut } from '../../base/logging/redact.ts';
+import { findRow } from '../methods.ts';
 import { roleNeededFor } from './operator-rights.ts';
 
-/** These requests are logged only if they are forbidden, because one command sends many of them. */
-const repeated: readonly string[] = [
-  'ping',
-  'backup.piece',
-  'backup.answer',
-  'images.piece',
-  'images.commit',
-  'restore.piece',
-  'restore.upload',
-  'update.piece',
-];
-/**
- * Only these parameters are logged. They identify what a request changes. The others may be secret or large.
- */
-const shownParams = [
-  'action',
-  'node',
-  'key',
-  'id',
-  'uuid',
-  'unit',
-  'part',
-  'force',
-  'prefix',
-  'name',
-  'as',
-  'deleteData',
-  'role',
-  'user',
-  'namespace',
-  'version',
-  'ttlSeconds',
-  'overlapSeconds',
-  'minutes',
-] as const;
 /** A longer text is cut, so that the result still fits into a syslog message. */
 const maxParamCharacters = 200;
 
@@ -52,8 +18,11 @@ export async function recordOperator(
   answer: () => Promise<unknown>,
 ): Promise<unknown> {
   if (call.operator === null) return await answer();
-  const fields = fieldsOf(call);
-  if (!isRepeated(call)) log.info(fields, 'an operator sent a request');
+  const { audited = [], isRepeated: repeats } = await findRow(call.method);
+  const isRepeated = typeof repeats === 'function' ? repeats(call.params) : repeats;
+  const isReading = (await roleNeededFor(call)) === 'read';
+  const fields = fieldsOf(call, audited);
+  if (!isRepeated) log.info(fields, 'an operator sent a request');
   let result = 'done';
   try {
     return await answer();
@@ -63,25 +32,15 @@ export async function recordOperator(
     throw error;
   } finally {
     if (result === 'forbidden') log.warn({ ...fields, result }, 'an operator’s request was refused');
-    else if (!isRepeated(call) && roleNeededFor(call) !== 'read')
-      log.info({ ...fields, result }, 'an operator’s request has ended');
+    else if (!isRepeated && !isReading) log.info({ ...fields, result }, 'an operator’s request has ended');
   }
 }
 
-function fieldsOf({ operator, method, params }: AdminCall): object {
-  const shown = shownParams.flatMap((name) => {
+function fieldsOf({ operator, method, params }: AdminCall, audited: readonly string[]): object {
+  const shown = audited.flatMap((name) => {
     const value = params[name];
     const isPlain = ['string', 'boolean', 'number'].includes(typeof value);
     return isPlain ? [[name, redactAndCut(String(value), maxParamCharacters)]] : [];
   });
   return { operator, request: redactAndCut(method, maxParamCharacters), ...Object.fromEntries(shown) };
-}
-
-function isRepeated({ method, params }: AdminCall): boolean {
-  // `trivet logs --follow` and `update install --all` repeat a reading request for hours.
-  return (
-    repeated.includes(method) ||
-    (method === 'logs' && params.after !== undefined) ||
-    (method === 'update.rollout' && params.action === 'status')
-  );
 }

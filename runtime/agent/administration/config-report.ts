@@ -13,12 +13,6 @@ import { type OpenConfig, withSettings } from '../../config/layers.ts';
 import { type ConfigPaths, type LoadedConfig, loadConfig } from '../../config/load.ts';
 import { joinFile, memberFile, settingsFile } from '../../config/member-file.ts';
 
-declare module '../../admin/methods.ts' {
-  interface AdminMethods {
-    'config.show': { params: Empty; result: ConfigReport };
-  }
-}
-
 /**
  * Whether two configurations are the same. If one of them has neither a secret nor a token, these two fields
  * are not compared. The reason is that Trivet removes secret and token from a member's files, but cannot

@@ -3,7 +3,6 @@
  * answer, the command `trivet logs` calls this module itself.
  */
 import path from 'node:path';
-import * as z from 'zod';
 import type { LogsAnswer } from '../../admin/protocol.ts';
 import { AdminRefusal } from '../../admin/server.ts';
 import { existsSync } from '../../base/host/files.ts';
@@ -12,25 +11,10 @@ import { fileSlots } from '../../base/local-node.ts';
 import type { Log } from '../../base/logging/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { installPaths } from '../../machine/install/paths.ts';
-import {
-  cursorPattern,
-  type LogUnit,
-  logUnits,
-  type ReadJournal,
-  readJournal,
-} from '../../machine/journal/read-journal.ts';
+import { logUnits, type ReadJournal, readJournal } from '../../machine/journal/read-journal.ts';
 import { type Saving, saveRegularly } from '../../machine/journal/save-regularly.ts';
 import { presentBoot, SavedLog } from '../../machine/journal/saved-log.ts';
-
-const units = Object.keys(logUnits) as [LogUnit];
-const logsParams = z.object({
-  unit: z.enum(units).default('agent'),
-  lines: z.int().min(0).default(1_000),
-  /** The `cursor` of the last answer: only newer messages are returned. */
-  after: z.string().regex(cursorPattern).nullable().default(null),
-  /** Whether to return the messages from before the machine's current boot, for all units. */
-  previous: z.boolean().default(false),
-});
+import { agentMethods } from '../methods.ts';
 
 /** The answer is a single message, so it is limited to this size. Only the end of a longer log is sent. */
 const maxBytes = 2 * 1024 * 1024;
@@ -87,22 +71,15 @@ export function keepDeviceLog(options: DeviceLogOptions, log: Log): Saving | nul
   });
 }
 
-/** Rejects with `AdminRefusal`. */
-export async function answerLogs(
-  options: DeviceLogOptions,
-  params: Readonly<Record<string, unknown>>,
-): Promise<LogsAnswer> {
-  const checked = logsParams.safeParse(params);
-  if (!checked.success) {
-    const problems = checked.error.issues.map((issue) => `${issue.path.join('.')}: ${issue.message}`);
-    throw new AdminRefusal('invalid', problems.join('; '));
-  }
+/** Validates `params`, because commands and pages also call it. Rejects with `AdminRefusal`. */
+export async function answerLogs(options: DeviceLogOptions, params: unknown): Promise<LogsAnswer> {
+  const { unit, lines, after, previous } = agentMethods.parse('logs', params);
+  if (unit === 'audit') throw new AdminRefusal('notPossible', 'Only a running agent reads the audit log.');
   if (!(options.isDevice ?? (hasDeviceJournal() || fileSlots !== null))) {
     const instead =
       'its log is where it was started: in the terminal, or for a service in "journalctl --unit=NAME"';
     throw new AdminRefusal('notPossible', `This agent does not run in an image of Trivet, so ${instead}.`);
   }
-  const { unit, lines, after, previous } = checked.data;
   try {
     if (previous) return { text: lastLines(openSavedLog(options).readEarlier(), lines), cursor: null };
     const { read = readOwnLog } = options;

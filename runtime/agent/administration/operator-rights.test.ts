@@ -18,7 +18,7 @@ t.test('roleNeededFor asks for the role full unless a request is listed', async 
     ['backup.open', { password: 'mine' }],
     ['dashboard.links', { user: 'x', groups: ['system:masters'] }],
   ] as const;
-  for (const [method, params] of requests) t.equal(roleNeededFor({ method, params }), 'full', method);
+  for (const [method, params] of requests) t.equal(await roleNeededFor({ method, params }), 'full', method);
 });
 
 t.test('withinRole hides credentials in URLs from limited operators', async (t) => {

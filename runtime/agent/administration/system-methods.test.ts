@@ -1,7 +1,8 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import t from 'tap';
+import { dispatch } from '../../admin/methods.ts';
 import type { ClusterStatus } from '../../admin/protocol.ts';
-import { dispatch, localCall } from '../../admin/server.ts';
+import { localCall } from '../../admin/server.ts';
 import { problemOf, thisNode } from '../../base/problems/problem.ts';
 import { listedProblems } from '../../base/problems/sentences.ts';
 import { type ConfigReport, configWarnings } from '../../config/explain.ts';

@@ -4,10 +4,9 @@
  * thread, because they read files.
  */
 
-import * as z from 'zod';
-import type { AdminResult } from '../../admin/methods.ts';
+import type { AdminResult, ValidParams } from '../../admin/methods.ts';
 import type { ClusterStatus, ResetAnswer } from '../../admin/protocol.ts';
-import { type AdminHandlers, AdminRefusal } from '../../admin/server.ts';
+import { AdminRefusal } from '../../admin/server.ts';
 import { realClock } from '../../base/clock.ts';
 import { writeFileDurably } from '../../base/files/durable.ts';
 import { writeFileSync } from '../../base/host/files.ts';
@@ -16,20 +15,15 @@ import { packageTarget } from '../../base/package-version.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { problemIf, reportedBy, sentencesOf } from '../../base/problems/problem.ts';
 import { problemsOfStatus, withoutLogs } from '../../base/problems/sentences.ts';
+import { clusterMethods } from '../../cluster/methods.ts';
 import { slotProblems } from '../../components/problems/status-problems.ts';
 import { diskPaths } from '../../machine/disks/disk-paths.ts';
 import { type DevicePaths, devicePaths } from '../../machine/updates/device.ts';
 import { readSystemStatus } from '../../machine/updates/status.ts';
+import { agentMethods } from '../methods.ts';
 import type { ConfigReporter } from './config-report.ts';
 import { explainQuorumLoss, planReset } from './reset-plan.ts';
 import { listServices } from './services.ts';
-
-const resetParams = z.object({ confirm: z.string().optional() });
-const powerParams = z.object({
-  action: z.enum(['reboot', 'shutdown']),
-  /** Restart or shut down even if the cluster then loses its quorum. */
-  force: z.boolean().default(false),
-});
 
 const developmentKeys =
   'This system has development keys, which everybody has: create your own keys (trivet keys create), build a higher version with --keys keys --from-development --plain, and install that update.';
@@ -57,19 +51,23 @@ export class SystemMethods {
     this.#stopPods = stopPods;
   }
 
-  readonly handlers: AdminHandlers = {
-    status: async ({ withLogs }, { role = 'full' }) =>
-      withLogs === true && role === 'full' ? await this.status() : withoutLogs(await this.status()),
-    'config.show': () => this.#config.report(),
-    'update.status': () => readSystemStatus(this.#paths),
-    'update.contacts': async () => {
-      if (readSystemStatus(this.#paths) === null) this.#requireImage('A check of the contacts');
-      const { probeContacts } = await import('../../components/rollout/probe-contacts.ts');
-      return await probeContacts(this.#askStatus, realClock);
-    },
-    'system.reset': (params) => this.#reset(resetParams.safeParse(params).data?.confirm ?? null),
-    'system.power': (params) => this.#changePower(powerParams.safeParse(params).data ?? null),
-    'system.services': () => listServices(),
+  readonly handlers = {
+    ...clusterMethods.serveSome({
+      status: async ({ withLogs }, { role = 'full' }) =>
+        withLogs === true && role === 'full' ? await this.status() : withoutLogs(await this.status()),
+    }),
+    ...agentMethods.serveSome({
+      'config.show': () => this.#config.report(),
+      'update.status': () => readSystemStatus(this.#paths),
+      'update.contacts': async () => {
+        if (readSystemStatus(this.#paths) === null) this.#requireImage('A check of the contacts');
+        const { probeContacts } = await import('../../components/rollout/probe-contacts.ts');
+        return await probeContacts(this.#askStatus, realClock);
+      },
+      'system.reset': ({ confirm = null }) => this.#reset(confirm),
+      'system.power': (params) => this.#changePower(params),
+      'system.services': () => listServices(),
+    }),
   };
 
   /** Returns the machine's problems, for the log at the start and for `status`. */
@@ -99,8 +97,7 @@ export class SystemMethods {
     };
   }
 
-  async #changePower(order: z.infer<typeof powerParams> | null): Promise<AdminResult<'system.power'>> {
-    if (order === null) throw new AdminRefusal('invalid', 'action: must be reboot or shutdown');
+  async #changePower(order: ValidParams<'system.power'>): Promise<AdminResult<'system.power'>> {
     this.#requireImage(`The command "trivet ${order.action}"`);
     const check = async (outcome: string): Promise<ClusterStatus> => {
       const status = await this.#askStatus();

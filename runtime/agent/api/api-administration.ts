@@ -1,7 +1,10 @@
 /** Passes administration requests to the Kubernetes API or to the component that answers them. */
-import { type AdminCall, AdminRefusal, dispatch } from '../../admin/server.ts';
-import { components } from '../../components/runner/components.ts';
+
+import { dispatch } from '../../admin/methods.ts';
+import { type AdminCall, AdminRefusal } from '../../admin/server.ts';
+import type { Owner } from '../../components/runner/components.ts';
 import type { ContainerCheck } from '../../machine/updates/health.ts';
+import { agentMethods } from '../methods.ts';
 import { answerAuditLog } from './audit/read-audit.ts';
 import type { NodeComponents } from './node-components.ts';
 import type { ApiService } from './service.ts';
@@ -16,30 +19,26 @@ export class ApiAdministration {
     this.#node = node;
   }
 
-  /** Answers the administration methods of the API and the components. Returns null for other methods. */
-  answer(call: AdminCall): Promise<unknown> | null {
-    const owners = components.filter(({ methods }) => methods?.some((method) => method === call.method));
+  /** Answers the administration methods of the API, and those that have `owners`. Returns null for others. */
+  answer(call: AdminCall, owners: readonly Owner[]): Promise<unknown> | null {
     const owner = owners.find(({ isEnabled }) => isEnabled?.(this.#node.config())) ?? owners[0];
-    const early = owner?.earlyMethods?.some((method) => method === call.method)
-      ? this.#node.components()
-      : null;
-    if (owner !== undefined) return (early ?? this.#started().components).runner.answer(owner.name, call);
-    return dispatch(
-      {
-        logs: (params) => answerAuditLog(this.#node.config(), params),
-        'support.report': ({ part }) => this.#started().service.supportReport(part),
-        addons: async () =>
-          (await import('../addons/serve-addons.ts')).listAddons(
-            this.#node.components() ?? this.#started().components,
-          ),
-        'addons.cleanUp': async (params) =>
-          (await import('../addons/serve-addons.ts')).cleanUpAddon(this.#started().components, params),
-        'kubernetes.check': async () => checkUpgrade(),
-        'containers.check': () => this.#checkContainers(),
-      },
-      call,
-    );
+    if (owner === undefined) return dispatch(this.#handlers, call);
+    const early = owner.row.isEarly ? this.#node.components() : null;
+    return (early ?? this.#started().components).runner.answer(owner.name, call);
   }
+
+  readonly #handlers = agentMethods.serveSome({
+    logs: (params) => answerAuditLog(this.#node.config(), params),
+    'support.report': ({ part }) => this.#started().service.supportReport(part),
+    addons: async () =>
+      (await import('../addons/serve-addons.ts')).listAddons(
+        this.#node.components() ?? this.#started().components,
+      ),
+    'addons.cleanUp': async (params) =>
+      (await import('../addons/serve-addons.ts')).cleanUpAddon(this.#started().components, params),
+    'kubernetes.check': checkUpgrade,
+    'containers.check': () => this.#checkContainers(),
+  });
 
   /** Throws `AdminRefusal` until the API has started. */
   #started(): { readonly service: ApiService; readonly components: NodeComponents } {

@@ -17,6 +17,7 @@ import { apiServiceAddress } from '../../cluster/certificates/api-names.ts';
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
 import type { ClusterRanges } from '../../cluster/network/ranges-record.ts';
 import { type FollowedMembers, followMembers } from '../../components/nodes/members.ts';
+import type { Owner } from '../../components/runner/components.ts';
 import type { ConfigInForce } from '../../config/cluster-settings.ts';
 import { type LiveConfig, liveConfig } from '../../config/live-config.ts';
 import type { Store } from '../../datastore/store.ts';
@@ -218,8 +219,8 @@ export class ApiPort {
   }
 
   /** Returns null for the methods that neither the API nor a component answers. */
-  answer(call: AdminCall): Promise<unknown> | null {
-    return this.#administration.answer(call);
+  answer(call: AdminCall, owners: readonly Owner[]): Promise<unknown> | null {
+    return this.#administration.answer(call, owners);
   }
 
   problems(status: ClusterStatus): Promise<Warned> {

@@ -1,5 +1,6 @@
 /** Starts the Kubernetes API of this node with its controllers, and gives it to the components. */
 
+import type { ValidParams } from '../../admin/methods.ts';
 import type { ClusterStatus } from '../../admin/protocol.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { problemOf, thisNode } from '../../base/problems/problem.ts';
@@ -33,7 +34,7 @@ export interface ApiService extends ApiServer {
   /** Returns problems such as failed updates, and manifests and settings that are not applied. */
   problems(): Promise<readonly Problem[]>;
   /** Returns a part of the support bundle. */
-  supportReport(part: unknown): Promise<string>;
+  supportReport(part: ValidParams<'support.report'>['part']): Promise<string>;
   close(): Promise<void>;
 }
 

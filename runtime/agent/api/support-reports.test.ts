@@ -3,6 +3,7 @@ import type { Server } from '../../components/component.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { textAnswer } from '../../kubernetes/apiserver/http/plain-answers.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
+import { agentMethods } from '../methods.ts';
 import { supportReport } from './support-reports.ts';
 
 function report(part: string, items: readonly object[], next = ''): Promise<string> {
@@ -17,7 +18,7 @@ function report(part: string, items: readonly object[], next = ''): Promise<stri
   };
   return supportReport(
     { server, client: { list: list as ApiClient['list'] }, dataDirectory: '.', use: null },
-    part,
+    agentMethods.parse('support.report', { part }).part,
   );
 }
 
@@ -46,7 +47,7 @@ t.test('supportReport limits its size, and describes a machine without container
   );
   t.match(await report('disk', []), /free: \d+Mi.*runs no containers/s);
   t.match(await report('memory', []), 'MemAvailable');
-  await t.rejects(report('secrets', []), /part: must be/);
+  await t.rejects(async () => report('secrets', []), /part: must be/);
 });
 
 t.test('supportReport has the last lines of failed containers, and of no others', async (t) => {

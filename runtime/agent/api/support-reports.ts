@@ -1,6 +1,6 @@
 /** Writes the parts of the support bundle about workloads: pods, nodes, events, disk use and memory use. */
 
-import { AdminRefusal } from '../../admin/server.ts';
+import type { ValidParams } from '../../admin/methods.ts';
 import { readDiskSpace } from '../../base/files/disk-space.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { within } from '../../base/within.ts';
@@ -32,8 +32,10 @@ const pageSize = 100;
 /** The API has no quorum, or containerd hangs, just when a bundle is needed. */
 const limitMilliseconds = 20_000;
 
-/** Rejects with `AdminRefusal`. */
-export async function supportReport(sources: SupportSources, part: unknown): Promise<string> {
+export async function supportReport(
+  sources: SupportSources,
+  part: ValidParams<'support.report'>['part'],
+): Promise<string> {
   const { client, dataDirectory, use } = sources;
   switch (part) {
     case 'pods':
@@ -53,8 +55,6 @@ export async function supportReport(sources: SupportSources, part: unknown): Pro
       const texts = files.map((name) => `/proc/${name}:\n${readKernelFile(`/proc/${name}`)}`);
       return [await orReason(use?.memory()), ...texts].join('\n');
     }
-    default:
-      throw new AdminRefusal('invalid', 'part: must be pods, nodes, events, failures, disk or memory');
   }
 }
 

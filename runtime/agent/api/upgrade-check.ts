@@ -9,12 +9,6 @@ export interface UpgradeCheck {
   readonly omitted: number;
 }
 
-declare module '../../admin/methods.ts' {
-  interface AdminMethods {
-    'kubernetes.check': { params: Empty; result: UpgradeCheck };
-  }
-}
-
 /** This version has only one release. */
 export function checkUpgrade(): UpgradeCheck {
   return { current: servedRelease, newest: servedRelease, findings: [], omitted: 0 };

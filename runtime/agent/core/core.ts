@@ -4,7 +4,6 @@
  * a restart.
  */
 
-import type { AdminResult } from '../../admin/methods.ts';
 import type { ClusterStatus, Formation } from '../../admin/protocol.ts';
 import { AdminRefusal } from '../../admin/server.ts';
 import { makeDirectoryDurably } from '../../base/files/durable.ts';
@@ -21,7 +20,6 @@ import type { EnrolAnswer } from '../../cluster/enrolment/enrolment.ts';
 import type { Forming } from '../../cluster/forming/forming.ts';
 import type { Identity } from '../../cluster/identity.ts';
 import type { Membership } from '../../cluster/members/membership.ts';
-import type { RemoveParams } from '../../cluster/members/removal.ts';
 import { composeBlankStatus } from '../../cluster/members/status.ts';
 import type { ConfigInForce } from '../../config/cluster-settings.ts';
 import { DamagedError } from '../../datastore/recovery.ts';
@@ -32,7 +30,7 @@ import { type Credentials, fingerprintOf } from '../../peers/trust.ts';
 import type { AdminTarget } from '../administration/admin-methods.ts';
 import { startAgainBlank } from '../damaged-data.ts';
 import { MemberNode } from '../member/member-node.ts';
-import type { ClusterRequest } from '../member/member-requests.ts';
+import type { MemberRequests } from '../member/member-requests.ts';
 import { RefusalLog } from '../member/refusal-log.ts';
 import type { Upkeep } from '../member/upkeep.ts';
 import type { FromCore } from './core-protocol.ts';
@@ -153,16 +151,8 @@ export class Core implements AdminTarget {
     return { isMember, reason: isMember ? '' : this.reason(), isRefused: this.#forming.isRefused };
   }
 
-  async removeNode(params: RemoveParams): Promise<AdminResult<'node.remove'>> {
-    return this.#requireMember().requests.remove(params);
-  }
-
-  async askCluster(method: ClusterRequest, params: Readonly<Record<string, unknown>>): Promise<unknown> {
-    return this.#requireMember().requests.ask(method, params);
-  }
-
-  async shutDownMembers(names: readonly string[] | null): Promise<AdminResult<'members.shutdown'>> {
-    return this.#requireMember().requests.shutDown(names);
+  requests(): MemberRequests {
+    return this.#requireMember().requests;
   }
 
   #requireMember(): MemberNode {

@@ -69,7 +69,8 @@ async function answer(
   streams.set(id, cancel);
   try {
     const emit = (event: unknown): void => send({ type: 'event', id, event });
-    send({ type: 'result', id, result: await answerAdmin(core, method, params, emit, cancel.signal) });
+    const call = { method, params, emit, signal: cancel.signal, operator: null };
+    send({ type: 'result', id, result: await answerAdmin(core, call) });
   } catch (error) {
     const code =
       error instanceof AdminRefusal ? error.code : ((error as { code?: string }).code ?? 'internal');

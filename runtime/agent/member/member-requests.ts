@@ -5,47 +5,42 @@
  */
 
 import type * as z from 'zod';
+import type { ParamsOf, ResultOf, Served, ValidParams } from '../../admin/methods.ts';
+import { dispatch } from '../../admin/methods.ts';
 import type { ClusterStatus } from '../../admin/protocol.ts';
 import type { MachineOutcome } from '../../admin/site-shutdown.ts';
 import { dateNow, monotonicNow, setTimeout } from '../../base/host/time.ts';
 import { problemsOfStatus, warnedOf } from '../../base/problems/sentences.ts';
-import { authorityParams } from '../../cluster/certificates/authority-rotation.ts';
 import { IssuedCertificates } from '../../cluster/certificates/issued-certificates.ts';
 import {
   authorityHistory,
   certifyOperator,
   type OperatorParams,
-  operatorParams,
   requestOperatorCertificate,
 } from '../../cluster/certificates/operators.ts';
-import { renew, renewParams } from '../../cluster/certificates/renewer.ts';
-import { certificateParams, certifyRequest } from '../../cluster/certificates/requests.ts';
+import { renew } from '../../cluster/certificates/renewer.ts';
+import { certifyRequest } from '../../cluster/certificates/requests.ts';
 import { checkUpdateRequest } from '../../cluster/enrolment/check-update-request.ts';
 import { admit } from '../../cluster/enrolment/enrolling.ts';
-import { type Introduction, introductionParams, relaySchema } from '../../cluster/enrolment/enrolment.ts';
-import { enrolmentActionParams, serveEnrolmentAction } from '../../cluster/enrolment/handler.ts';
+import {
+  type Introduction,
+  introductionParams,
+  type relaySchema,
+} from '../../cluster/enrolment/enrolment.ts';
+import { serveEnrolmentAction } from '../../cluster/enrolment/handler.ts';
 import { readToken } from '../../cluster/enrolment/records.ts';
-import { objectToToken, serveTokens, tokenParams } from '../../cluster/enrolment/tokens.ts';
+import { objectToToken, serveTokens } from '../../cluster/enrolment/tokens.ts';
 import type { UpdateRequest } from '../../cluster/enrolment/update-exchange.ts';
-import { apiKeysParams } from '../../cluster/keys/api-key-rotation.ts';
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
 import type { LeaderDuties } from '../../cluster/leader-duties.ts';
 import type { MemberContext } from '../../cluster/member-context.ts';
-import {
-  copyMessage,
-  type RemoveParams,
-  removedMessage,
-  removeParams,
-} from '../../cluster/members/removal.ts';
+import { copyMessage, removedMessage } from '../../cluster/members/removal.ts';
 import type { Reporter } from '../../cluster/members/reporter.ts';
-import { reportSchema } from '../../cluster/members/reports.ts';
-import { retireParams } from '../../cluster/members/retirement.ts';
 import type { RemovedMember } from '../../cluster/members/roster.ts';
 import { cutOffStatus, fencedStatus } from '../../cluster/members/status.ts';
-import { serveSettings, settingsParams } from '../../cluster/settings.ts';
+import { serveSettings } from '../../cluster/settings.ts';
 import { KubeconfigRecorder } from '../../cluster/team/kubeconfig-recorder.ts';
-import { recordParams, teamParams } from '../../cluster/team/protocol.ts';
-import { serveVouchers, voucherParams } from '../../cluster/vouchers/handler.ts';
+import { serveVouchers } from '../../cluster/vouchers/handler.ts';
 import { patienceForElection } from '../../datastore/election-timing.ts';
 import type { Replica } from '../../datastore/replica.ts';
 import type { ReplicatedCore } from '../../datastore/replicated-core.ts';
@@ -54,24 +49,19 @@ import { RpcError } from '../../peers/rpc.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { LogEnd } from '../administration/recovery-plan.ts';
 import { askLeader, type LeaderRequest, minPatienceMilliseconds } from './ask-leader.ts';
-import { shutDownMachine, shutDownMembers, shutDownParams } from './shut-down-members.ts';
+import { memberMethods } from './member-methods.ts';
+import { shutDownMachine, shutDownMembers } from './shut-down-members.ts';
 
 type Params = Readonly<Record<string, unknown>>;
 
-/** Requests of the administration protocol that `ask` forwards to the leader. */
-export type ClusterRequest = keyof Forwarded;
+type Rows = typeof memberMethods.rows;
 
-/** For each request to the leader, the method whose parameters and result it has. */
-export interface Forwarded {
-  'cluster.enrolment': 'nodes.enrolment';
-  'cluster.tokens': 'token';
-  'cluster.authority': 'ca';
-  'cluster.apiKeyRotation': 'api-keys';
-  'cluster.certificate': 'certificate';
-  'cluster.vouchers': 'vouchers';
-  'cluster.settings': 'settings';
-  'cluster.team': 'team';
-  'cluster.retire': 'node.retire';
+interface MemberCall {
+  readonly method: string;
+  readonly params: Params;
+  readonly from: NodeId;
+  /** The address of the member that asks. */
+  readonly remoteHost: string;
 }
 
 export interface MemberRequestsOptions {
@@ -97,10 +87,12 @@ export class MemberRequests {
   readonly #context: MemberContext;
   readonly #issued = new IssuedCertificates();
   readonly #kubeconfigs: KubeconfigRecorder;
+  readonly #handlers: Served<MemberCall>;
 
   constructor(options: MemberRequestsOptions) {
     this.#options = options;
     this.#context = options.context;
+    this.#handlers = this.#openHandlers(options);
     this.#kubeconfigs = new KubeconfigRecorder(options.context, (params) =>
       this.ask('cluster.recordKubeconfig', params),
     );
@@ -110,87 +102,50 @@ export class MemberRequests {
     this.#kubeconfigs.close();
   }
 
-  /**
-   * Answers a member's request. Rejects with `RpcError` or `StoreError`, or with `ZodError` if `params` are
-   * invalid.
-   * @param remoteHost the member's address
-   */
+  /** Answers a member's request. Rejects with `RpcError`, `StoreError` or `AdminRefusal`. */
   async serve(method: string, params: Params, from: NodeId, remoteHost: string): Promise<unknown> {
-    const { core, duties, apiKeys } = this.#options;
-    const { replica, sealing } = this.#context;
+    const { core, duties } = this.#options;
     if (method !== 'cluster.report') duties.team.requireFollower(from);
-    switch (method) {
-      case 'cluster.report': {
-        const report = reportSchema.parse(params);
-        return duties.receive(from, report, formatEndpoint({ host: remoteHost, port: report.port }));
-      }
-      case 'cluster.status':
-        return duties.status();
-      case 'cluster.logEnd':
-        return logEndOf(replica);
-      case 'cluster.sealingKey': {
-        const answer = sealing.answer(from);
-        if (answer === null)
-          throw new RpcError('notVoter', 'The sealing key is only passed from voter to voter.');
-        return answer;
-      }
-      case 'cluster.takeSealingKey':
-        return sealing.take(from, params);
-      case 'cluster.apiKeys': {
-        const answer = apiKeys();
-        if (answer === null)
-          throw new RpcError('notVoter', 'This node cannot decrypt the keys of the Kubernetes API.');
-        return answer;
-      }
-      case 'cluster.tokens':
-        return serveTokens(this.#context, tokenParams.parse(params));
-      case 'cluster.vouchers':
-        return serveVouchers(this.#context, voucherParams.parse(params));
-      case 'cluster.settings':
-        return serveSettings(this.#context, settingsParams.parse(params));
-      case 'cluster.team':
-        return duties.team.serve(teamParams.parse(params));
-      case 'cluster.enrolment':
-        return serveEnrolmentAction(this.#context, enrolmentActionParams.parse(params));
-      case 'cluster.renew':
-        return renew(this.#context, from, renewParams.parse(params).publicKey);
-      case 'cluster.authority':
-        return duties.authority(authorityParams.parse(params));
-      case 'cluster.apiKeyRotation':
-        return duties.apiKeys(apiKeysParams.parse(params));
-      case 'cluster.certificate':
-        return certifyRequest(
-          this.#context,
-          certificateParams.parse(params),
-          from,
-          duties.status().time ?? dateNow(),
-        );
-      case 'cluster.operatorCertificate':
-        return certifyOperator(this.#context, this.#kubeconfigs, operatorParams.parse(params));
-      case 'cluster.recordKubeconfig':
-        return duties.team.recordKubeconfig(recordParams.parse(params));
-      case 'cluster.authorityHistory':
-        return { history: await authorityHistory(this.#context, null) };
-      case 'cluster.remove':
-        return duties.remove(removeParams.parse(params));
-      case 'cluster.retire':
-        return duties.retire(retireParams.parse(params));
-      case 'cluster.shutDown':
-        return shutDownMachine(shutDownParams.parse(params));
-      case 'cluster.enrol': {
-        return admit(this.#context, this.#issued, params, relaySchema.parse(params));
-      }
-      default: {
-        if (method === 'store.propose' && params.command instanceof Uint8Array)
-          duties.checkWrite(from, params.command);
-        const answer = replica.serve(method, params) ?? core.serve(method, params, from);
-        if (answer === null)
-          throw new RpcError('unknownMethod', `This version does not support "${method}".`);
-        return answer.catch((error: { code?: string; message: string }) => {
-          throw new RpcError(error.code ?? 'internal', error.message);
-        });
-      }
-    }
+    const own = dispatch(this.#handlers, { method, params, from, remoteHost });
+    if (own !== null) return own;
+    if (method === 'store.propose' && params.command instanceof Uint8Array)
+      duties.checkWrite(from, params.command);
+    const answer = this.#context.replica.serve(method, params) ?? core.serve(method, params, from);
+    if (answer === null) throw new RpcError('unknownMethod', `This version does not support "${method}".`);
+    return answer.catch((error: { code?: string; message: string }) => {
+      throw new RpcError(error.code ?? 'internal', error.message);
+    });
+  }
+
+  #openHandlers({ context, duties, apiKeys }: MemberRequestsOptions): Served<MemberCall> {
+    return memberMethods.serve<MemberCall>({
+      'cluster.report': (report, { from, remoteHost }) =>
+        duties.receive(from, report, formatEndpoint({ host: remoteHost, port: report.port })),
+      'cluster.status': () => duties.status(),
+      'cluster.logEnd': () => logEndOf(context.replica),
+      'cluster.sealingKey': (_params, { from }) =>
+        context.sealing.answer(from) ?? notVoter('The sealing key is only passed from voter to voter.'),
+      'cluster.takeSealingKey': (params, { from }) => context.sealing.take(from, params),
+      'cluster.apiKeys': () =>
+        apiKeys() ?? notVoter('This node cannot decrypt the keys of the Kubernetes API.'),
+      'cluster.tokens': (params) => serveTokens(context, params),
+      'cluster.vouchers': (params) => serveVouchers(context, params),
+      'cluster.settings': (params) => serveSettings(context, params),
+      'cluster.team': (params) => duties.team.serve(params),
+      'cluster.enrolment': (params) => serveEnrolmentAction(context, params),
+      'cluster.renew': ({ publicKey }, { from }) => renew(context, from, publicKey),
+      'cluster.authority': (params) => duties.authority(params),
+      'cluster.apiKeyRotation': (params) => duties.apiKeys(params),
+      'cluster.certificate': (params, { from }) =>
+        certifyRequest(context, params, from, duties.status().time ?? dateNow()),
+      'cluster.operatorCertificate': (params) => certifyOperator(context, this.#kubeconfigs, params),
+      'cluster.recordKubeconfig': (params) => duties.team.recordKubeconfig(params),
+      'cluster.authorityHistory': async () => ({ history: await authorityHistory(context, null) }),
+      'cluster.remove': (params) => duties.remove(params),
+      'cluster.retire': (params) => duties.retire(params),
+      'cluster.shutDown': (params) => shutDownMachine(params),
+      'cluster.enrol': (relay, { params }) => admit(context, this.#issued, params, relay),
+    });
   }
 
   /**
@@ -220,17 +175,20 @@ export class MemberRequests {
    * election, waits for a few seconds. Rejects with `RpcError` or, if this node leads, with the
    * errors of `serve`.
    */
-  async ask(
-    method: ClusterRequest | 'cluster.remove' | 'cluster.recordKubeconfig',
-    params: Params,
-  ): Promise<unknown> {
+  async ask<Name extends keyof Rows>(
+    method: Name,
+    params: ParamsOf<Rows[Name]> & Params,
+  ): Promise<ResultOf<Rows[Name]>> {
     const request: LeaderRequest = {
       leader: () => this.#options.reporter.leader(),
       send: (leader) => this.#sendTo(leader, method, params),
       whyNoLeader: () => this.#options.duties.status().reason ?? 'There is no leader.',
     };
     const { electionMilliseconds } = this.#context.replica;
-    return await askLeader(request, patienceForElection(minPatienceMilliseconds, electionMilliseconds));
+    return (await askLeader(
+      request,
+      patienceForElection(minPatienceMilliseconds, electionMilliseconds),
+    )) as ResultOf<Rows[Name]>;
   }
 
   async #sendTo(leader: NodeId, method: string, params: Params): Promise<unknown> {
@@ -243,9 +201,9 @@ export class MemberRequests {
    * Removes a node. This works on every member. Resolves when the node is removed. If its role could not be
    * handed over in time, `done` is false and the removal continues. Rejects with the errors of `ask`.
    */
-  async remove(params: RemoveParams): Promise<RemovedMember & { readonly done: boolean }> {
+  async remove(params: ValidParams<'node.remove'>): Promise<RemovedMember & { readonly done: boolean }> {
     const deadline = monotonicNow() + removalMilliseconds;
-    const removed = (await this.ask('cluster.remove', params)) as RemovedMember;
+    const removed = await this.ask('cluster.remove', params);
     while (monotonicNow() < deadline) {
       await new Promise((resolve) => setTimeout(resolve, removalPauseMilliseconds));
       const status = await this.status();
@@ -317,6 +275,10 @@ export class MemberRequests {
     const relayed = { ...params, remoteHost, tokenId } satisfies z.infer<typeof relaySchema>;
     return rpc.request(leader, 'cluster.enrol', relayed, relayMilliseconds);
   }
+}
+
+function notVoter(message: string): never {
+  throw new RpcError('notVoter', message);
 }
 
 /** Returns the last log entry of a replica. */

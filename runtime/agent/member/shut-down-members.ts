@@ -2,7 +2,6 @@
  * Tells members to switch themselves off. The requests go directly from member to member, so they need no
  * quorum. `components/power` does the rest of a site's shutdown.
  */
-import * as z from 'zod';
 import type { NodeStatus } from '../../admin/protocol.ts';
 import type { MachineOutcome } from '../../admin/site-shutdown.ts';
 import { writeFileSync } from '../../base/host/files.ts';
@@ -10,19 +9,16 @@ import { hasPowerSwitch } from '../../base/local-node.ts';
 import { packageDirectory } from '../../base/package-version.ts';
 import { type DevicePaths, devicePaths, readImageFactsIfValid } from '../../machine/updates/device.ts';
 
-export const shutDownParams = z.object({ isMeant: z.boolean() });
-export const membersParams = z.object({ names: z.array(z.string()).nullable() });
-
 export interface ShutDownOptions {
   readonly nodes: readonly Pick<NodeStatus, 'id' | 'name'>[];
   readonly ownId: string;
   /** Sends `cluster.shutDown`, also to this member. */
-  readonly send: (id: string, params: z.infer<typeof shutDownParams>) => Promise<unknown>;
+  readonly send: (id: string, params: { isMeant: boolean }) => Promise<unknown>;
 }
 
 /** Answers `cluster.shutDown`. Only files are written: a unit of the machine does the rest. */
 export function shutDownMachine(
-  { isMeant }: z.infer<typeof shutDownParams>,
+  { isMeant }: { isMeant: boolean },
   canSwitchOff = hasPowerSwitch || (packageDirectory === null && readImageFactsIfValid() !== null),
   paths: Pick<DevicePaths, 'siteShutdown' | 'powerRequests'> = devicePaths,
 ): Pick<MachineOutcome, 'state'> {

@@ -4,18 +4,15 @@
  */
 
 import { createHash, type Hash } from 'node:crypto';
-import * as z from 'zod';
-import { checkParams } from '../../admin/check-params.ts';
-import type { AdminResult } from '../../admin/methods.ts';
-import { type AdminHandlers, AdminRefusal } from '../../admin/server.ts';
+import type { AdminResult, ValidParams } from '../../admin/methods.ts';
+import { AdminRefusal } from '../../admin/server.ts';
 import { closeSync, fsyncSync, openSync, writeSync } from '../../base/host/files.ts';
 import { randomUUID } from '../../base/host/random.ts';
 import { dateNow, setTimeout } from '../../base/host/time.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { protocol } from '../../base/protocol.ts';
 import { systemVersion } from '../../base/version.ts';
-import { manifestSchema } from '../../cluster/backup/manifest.ts';
-import { repositorySchema } from '../../cluster/backup/repository.ts';
+import { upkeepMethods } from '../../cluster/backup/methods.ts';
 import { keptByRecovery, keptByRestore } from '../../cluster/kept-records.ts';
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
 import { openFromBackup, sealForBackup, siteKeyOf } from '../../cluster/keys/backup-keys.ts';
@@ -62,33 +59,6 @@ export interface UpkeepParts {
 /** If a read takes longer than this, the cluster is assumed to have no quorum. */
 const quorumMilliseconds = 3_000;
 
-/** The password of a repository takes the place of the enrolment secret. */
-const openParams = z.object({ password: z.string().min(1).optional() });
-const pieceParams = z.object({ id: z.int(), offset: z.int().min(0) });
-const closeParams = z.object({ id: z.int() });
-const restoreParams = openParams.extend({
-  sizeBytes: z.int().min(1),
-  digest: z.string().regex(/^[0-9a-f]{64}$/),
-  /** The name of the new cluster, as confirmation. */
-  confirm: z.string(),
-  /**
-   * From the backup: `from` is the name of the old cluster, `apiKeys` the sealed keys of the Kubernetes API.
-   */
-  from: z.string().max(256).default(''),
-  apiKeys: z.base64().max(60_000).nullable().default(null),
-  /** Whether to restore without the Secrets if the keys cannot be decrypted. */
-  withoutSecrets: z.boolean().default(false),
-  /** Whether a cluster of only this machine is given up. */
-  replace: z.boolean().default(false),
-});
-/** An address that begins with a colon is on this machine. */
-const finishParams = z.object({
-  volumes: z.object({ manifest: manifestSchema, repository: repositorySchema }).optional(),
-});
-const keysParams = restoreParams.pick({ apiKeys: true, from: true }).extend({ password: z.string().min(1) });
-const writeParams = z.object({ data: z.base64() });
-const recoverParams = z.object({ confirm: z.string().optional() });
-
 interface Upload {
   readonly handle: number;
   readonly hash: Hash;
@@ -111,24 +81,26 @@ export class Upkeep {
     this.#parts = parts;
   }
 
-  readonly handlers: AdminHandlers = {
-    'backup.open': (params) => this.#openBackup(checkParams(openParams, params).password),
-    'backup.piece': (params) => this.#backupPiece(checkParams(pieceParams, params)),
-    'backup.close': (params) =>
+  readonly handlers = upkeepMethods.serve({
+    'backup.open': ({ password }) => this.#openBackup(password),
+    'backup.piece': async ({ id, offset }) => {
+      const piece = await this.#requireMember().storeCore.snapshotPiece(id, offset);
+      return { data: Buffer.from(piece).toString('base64') };
+    },
+    'backup.close': ({ id }) =>
       this.#requireMember()
-        .storeCore.closeSnapshot(checkParams(closeParams, params).id)
+        .storeCore.closeSnapshot(id)
         .then(() => null),
-    'restore.begin': (params) => this.#beginRestore(checkParams(restoreParams, params)),
-    'restore.piece': (params) =>
-      this.#takePiece(Buffer.from(checkParams(writeParams, params).data, 'base64')),
-    'restore.finish': (params) => this.#finishRestore(checkParams(finishParams, params)),
-    'restore.secretKeys': (params) => this.#resealKeys(checkParams(keysParams, params)),
-    'restore.siteKey': (params) => {
-      const keys = this.#parts.secretKeys(checkParams(restoreParams.pick({ from: true }), params).from);
+    'restore.begin': (params) => this.#beginRestore(params),
+    'restore.piece': ({ data }) => this.#takePiece(Buffer.from(data, 'base64')),
+    'restore.finish': (params) => this.#finishRestore(params),
+    'restore.secretKeys': (params) => this.#resealKeys(params),
+    'restore.siteKey': ({ from }) => {
+      const keys = this.#parts.secretKeys(from);
       return { siteKey: keys && siteKeyOf(keys) };
     },
-    recover: (params) => this.#recover(checkParams(recoverParams, params).confirm ?? null),
-  };
+    recover: ({ confirm = null }) => this.#recover(confirm),
+  });
 
   async #openBackup(password: string | undefined): Promise<AdminResult<'backup.open'>> {
     const member = this.#requireMember();
@@ -160,12 +132,7 @@ export class Upkeep {
     };
   }
 
-  async #backupPiece({ id, offset }: z.infer<typeof pieceParams>): Promise<AdminResult<'backup.piece'>> {
-    const piece = await this.#requireMember().storeCore.snapshotPiece(id, offset);
-    return { data: Buffer.from(piece).toString('base64') };
-  }
-
-  async #beginRestore(params: z.infer<typeof restoreParams>): Promise<AdminResult<'restore.begin'>> {
+  async #beginRestore(params: ValidParams<'restore.begin'>): Promise<AdminResult<'restore.begin'>> {
     const { sizeBytes, digest, confirm, withoutSecrets, replace } = params;
     const { clusterName, dataDirectory } = this.#parts;
     this.#requireBlank(replace);
@@ -199,7 +166,7 @@ export class Upkeep {
   }
 
   /** The cluster's own keys open its own backups, also if the enrolment secret has changed since. */
-  #resealKeys({ password, ...sealed }: z.infer<typeof keysParams>): AdminResult<'restore.secretKeys'> {
+  #resealKeys({ password, ...sealed }: ValidParams<'restore.secretKeys'>): AdminResult<'restore.secretKeys'> {
     const own = this.#requireMember().apiKeys;
     return { sealed: sealedKeysOf(this.#openKeys(sealed) ?? own, password) };
   }
@@ -208,7 +175,7 @@ export class Upkeep {
     apiKeys,
     from,
     password,
-  }: Pick<z.infer<typeof restoreParams>, 'apiKeys' | 'from' | 'password'>): ApiKeys | null {
+  }: Pick<ValidParams<'restore.begin'>, 'apiKeys' | 'from' | 'password'>): ApiKeys | null {
     const secret = password ?? this.#parts.secretKeys(from);
     return apiKeys === null || secret === null ? null : openFromBackup(apiKeys, secret);
   }
@@ -223,7 +190,7 @@ export class Upkeep {
     return { written: upload.written };
   }
 
-  async #finishRestore({ volumes }: z.infer<typeof finishParams>): Promise<AdminResult<'restore.finish'>> {
+  async #finishRestore({ volumes }: ValidParams<'restore.finish'>): Promise<AdminResult<'restore.finish'>> {
     const { siteChanges } = await import('../../components/backup/restore/stored-changes.ts');
     const { hash, digest, sizeBytes, written, handle, apiKeys, hasKeys, withoutSecrets, replace } =
       this.#requireUpload();

@@ -3,7 +3,6 @@ import { deviceCommands } from '../commands/device-commands.ts';
 import { Input } from '../words/command.ts';
 import type { Candidates } from './candidates.ts';
 import { chooseCluster } from './choose-cluster.ts';
-import { isReading, readingCommands } from './reading-commands.ts';
 import type { RunningCluster } from './running-clusters.ts';
 
 function among(names: readonly string[], preferred: string | null = null): Candidates {
@@ -35,15 +34,18 @@ t.test('a change of a site needs its name, even if the site is the default', asy
     exitCode: 2,
     message: /add --cluster shop$/,
   });
-  const reads = (line: string): boolean =>
-    isReading(new Input(line.split(' ').slice(1), {}, line.split(' ')[0]));
-  t.strictSame(['image', 'image load a', 'kv get a', 'kv del a', 'reboot', 'new'].filter(reads), [
-    'image',
-    'kv get a',
-  ]);
-  t.notOk(isReading(new Input([], { revoke: 'grace' }, 'kubeconfig')));
+  const reads = (line: string, options = {}): boolean => {
+    const [name, ...args] = line.split(' ');
+    return new Input(
+      args,
+      options,
+      deviceCommands.find((one) => one.name === name),
+    ).isReading;
+  };
   t.strictSame(
-    Object.keys(readingCommands).filter((name) => !deviceCommands.some((one) => one.name === name)),
-    [],
+    ['image', 'image load a', 'kv get a', 'kv del a', 'reboot', 'new'].filter((line) => reads(line)),
+    ['image', 'kv get a'],
   );
+  t.ok(reads('kubeconfig'));
+  t.notOk(reads('kubeconfig', { revoke: 'grace' }));
 });

@@ -12,6 +12,7 @@ export const accessCommands: readonly Command[] = [
   {
     name: 'operators',
     group: 'access',
+    onlyReads: ['', 'list', 'key'],
     takes: '[operation] [name] [file]',
     summary: 'Show, add and remove the operators of a running cluster',
     operations: {
@@ -52,6 +53,7 @@ export const accessCommands: readonly Command[] = [
   {
     name: 'ca',
     group: 'access',
+    onlyReads: ['status'],
     takes: '<operation>',
     summary: 'Show or replace the CA that signs the nodes’ certificates',
     operations: {
@@ -81,6 +83,7 @@ export const accessCommands: readonly Command[] = [
   {
     name: 'api-keys',
     group: 'access',
+    onlyReads: ['status'],
     takes: '<operation>',
     summary: 'Show or replace the keys that encrypt Secrets and sign tokens of service accounts',
     operations: {
@@ -99,6 +102,7 @@ export const accessCommands: readonly Command[] = [
   {
     name: 'kubeconfig',
     group: 'applications',
+    onlyReads: { without: ['user', 'revoke'] },
     summary: 'Create a kubeconfig for kubectl, with a certificate from the cluster’s CA',
     details:
       'Each kubeconfig has its own key, and can be revoked alone. Without --user, it allows everything to a full operator, and viewing to the others. With --user, it is for a user, who has a role until you revoke it.',

@@ -13,6 +13,7 @@ export const addonCommands: readonly Command[] = [
   {
     name: 'addons',
     group: 'applications',
+    onlyReads: true,
     summary: 'Show the state of each addon, and what it waits for',
     options: [json, ...nodeOptions],
     examples: ['trivet addons --server 192.0.2.11'],
@@ -58,6 +59,7 @@ export const addonCommands: readonly Command[] = [
   {
     name: 'dashboard',
     group: 'diagnosis',
+    onlyReads: { without: ['grafana'] },
     summary: 'Open the dashboard, and print a sign-in link with its QR code',
     details:
       'A link works once, within five minutes, on the node that has issued it. If the command finds no node, it uses kubectl, and the link has the rights of your kubeconfig.',
@@ -89,6 +91,7 @@ export const addonCommands: readonly Command[] = [
   {
     name: 'site-ca',
     group: 'applications',
+    onlyReads: true,
     summary: 'Print the CA of the site, which devices must trust for HTTPS',
     options: nodeOptions,
     examples: ['trivet site-ca --server 192.0.2.11'],
@@ -99,6 +102,7 @@ export const addonCommands: readonly Command[] = [
   {
     name: 'alerts',
     group: 'diagnosis',
+    onlyReads: ['', 'list'],
     takes: '[operation]',
     summary: 'Show the alerts that are firing, or send a test',
     operations: { list: 'Show the alerts that are firing', test: 'Send a test to each receiver' },

@@ -55,6 +55,7 @@ export const backupCommands: readonly Command[] = [
   {
     name: 'backups',
     group: 'data',
+    onlyReads: ['', 'list', 'show', 'status'],
     takes: '[operation] [id]',
     summary: 'List, make and check the scheduled backups in the repository of the addon backup',
     operations: {

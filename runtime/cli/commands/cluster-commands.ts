@@ -20,6 +20,7 @@ export const clusterCommands: readonly Command[] = [
   {
     name: 'status',
     group: 'diagnosis',
+    onlyReads: true,
     summary: 'Show all nodes of the cluster, and whether it is highly available',
     options: [
       json,
@@ -69,6 +70,7 @@ export const clusterCommands: readonly Command[] = [
   {
     name: 'nodes',
     group: 'members',
+    onlyReads: ['', 'list'],
     takes: '[operation] [node]',
     summary: 'Show the nodes, and approve or refuse machines that are waiting to join',
     operations: {
@@ -183,6 +185,7 @@ export const clusterCommands: readonly Command[] = [
   {
     name: 'token',
     group: 'members',
+    onlyReads: ['list'],
     takes: '<operation> [id]',
     summary: 'Manage one-time tokens that admit a machine (cluster.token)',
     operations: {
@@ -215,6 +218,7 @@ export const clusterCommands: readonly Command[] = [
   {
     name: 'vouchers',
     group: 'fleets',
+    onlyReads: ['', 'list'],
     takes: '[operation] [word]',
     summary: 'Show and change the vouchers of devices from a factory',
     operations: {

@@ -12,6 +12,7 @@ export const dataCommands: readonly Command[] = [
   {
     name: 'kv',
     group: 'data',
+    onlyReads: ['get', 'watch'],
     takes: '<operation> [...args]',
     summary: 'Read and change the datastore',
     operations: {

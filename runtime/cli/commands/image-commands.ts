@@ -8,6 +8,7 @@ export const imageCommands: readonly Command[] = [
   {
     name: 'image',
     group: 'applications',
+    onlyReads: ['', 'list'],
     takes: '[operation] [file-or-name]',
     summary: 'Load container images into a running cluster, list them, or remove one',
     details: 'Loaded images reach every node, need no registry, and are part of backups.',

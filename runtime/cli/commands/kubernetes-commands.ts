@@ -5,6 +5,7 @@ export const kubernetesCommands: readonly Command[] = [
   {
     name: 'upgrade-kubernetes',
     group: 'updates',
+    onlyReads: { without: ['confirm'] },
     summary: 'Switch an existing cluster to the newest version of Kubernetes',
     details: 'First lists the objects and roles that would stop working. Running containers do not restart.',
     options: [

@@ -17,6 +17,7 @@ export const machineCommands: readonly Command[] = [
   {
     name: 'config',
     group: 'updates',
+    onlyReads: ['', 'settings'],
     takes: '[operation] [...words]',
     summary: 'Show the configuration in force, and change settings for all nodes of the cluster',
     operations: {
@@ -65,6 +66,7 @@ export const machineCommands: readonly Command[] = [
   {
     name: 'logs',
     group: 'diagnosis',
+    onlyReads: true,
     takes: '[unit] [...names]',
     summary: 'Show the log of a service, the agent, the whole machine, or a deleted pod',
     operations: {
@@ -127,6 +129,7 @@ export const machineCommands: readonly Command[] = [
   {
     name: 'services',
     group: 'diagnosis',
+    onlyReads: true,
     summary: 'Show the services of a machine, and whether they run',
     options: [json, ...nodeOptions],
     examples: ['trivet services --server 192.0.2.11'],
@@ -139,6 +142,7 @@ export const machineCommands: readonly Command[] = [
   {
     name: 'check-hardware',
     group: 'diagnosis',
+    onlyReads: true,
     summary: 'Check the drivers, watchdog, clock, temperature, links and disk of a machine',
     options: [json, ...nodeOptions],
     examples: ['trivet check-hardware --server 192.0.2.11'],
@@ -151,6 +155,7 @@ export const machineCommands: readonly Command[] = [
   {
     name: 'devices',
     group: 'diagnosis',
+    onlyReads: true,
     summary: 'List the devices of all machines, each with its line for a recipe',
     options: [json, ...nodeOptions],
     examples: ['trivet devices --server 192.0.2.11'],
@@ -160,6 +165,7 @@ export const machineCommands: readonly Command[] = [
   {
     name: 'update',
     group: 'updates',
+    onlyReads: ['status'],
     takes: '<operation> [file]',
     summary: 'Install an A/B update of the system, or roll back a release of the application',
     operations: {
@@ -342,6 +348,7 @@ export const machineCommands: readonly Command[] = [
   {
     name: 'support-bundle',
     group: 'diagnosis',
+    onlyReads: true,
     takes: '[file]',
     summary: 'Collect status, configuration and logs of a machine in one archive, without keys and Secrets',
     options: [['--force', 'Replace FILE if it exists'], ...nodeOptions],

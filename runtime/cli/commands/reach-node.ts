@@ -7,7 +7,6 @@ import type { AgentAddress } from '../../admin/client.ts';
 import { installPaths } from '../../machine/install/paths.ts';
 import { readCandidates } from '../clusters/candidates.ts';
 import { defaultCluster, namesOf } from '../clusters/choose-cluster.ts';
-import { isReading } from '../clusters/reading-commands.ts';
 import { localClusterAt, type RunningCluster } from '../clusters/running-clusters.ts';
 import type { RemoteOptions } from '../remote-session.ts';
 import type { Input, Option } from '../words/command.ts';
@@ -88,7 +87,7 @@ export function remoteOf(
     throw usageError(`--${given} is for a remote node: add --server ADDRESS.`);
   }
   if (given === undefined && namesOf(readCandidates(keys)).length === 0) return null;
-  return { ...remote, isReading: isReading(input) };
+  return { ...remote, isReading: input.isReading };
 }
 
 /** Returns the cluster of `trivet up` or `trivet boot` that the command is for, if any. */

@@ -16,6 +16,7 @@ const ofNodes = ['', 'status', 'open', 'close', 'key'];
 export const remoteAccessCommand: Command = {
   name: 'remote-access',
   group: 'access',
+  onlyReads: ['', 'status', 'key'],
   takes: '[operation] [...arguments]',
   summary: 'Reach a site behind NAT through an SSH server, the relay',
   details: 'The site needs the addon remote-access. For the sites of a fleet, use trivet fleet connect.',

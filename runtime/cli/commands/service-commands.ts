@@ -11,7 +11,7 @@ type Remote = typeof import('../remote.ts');
 export async function withSite(input: Input, work: (remote: Remote, api: ApiAccess) => Promise<void>) {
   const site = remoteOf(input);
   if (site === null)
-    throw usageError(`trivet ${input.command} needs --server ADDRESS to find a site’s services.`);
+    throw usageError(`trivet ${input.command.name} needs --server ADDRESS to find a site’s services.`);
   const remote = await import('../remote.ts');
   await remote.withApi(site, (api) => work(remote, api));
 }
@@ -39,6 +39,7 @@ export const serviceCommands: readonly Command[] = [
   {
     ...common,
     name: 'ps',
+    onlyReads: true,
     takes: '[...services]',
     summary: 'Show the services with their state, machine and ports',
     options: [['--json', 'Print JSON'], ...remoteOptions],

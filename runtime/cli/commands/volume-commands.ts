@@ -8,6 +8,7 @@ export const volumeCommands: readonly Command[] = [
   {
     name: 'volumes',
     group: 'data',
+    onlyReads: ['', 'list'],
     takes: '[operation] [claim]',
     summary: 'Show each volume with its size, use, copies and state',
     details: 'The use of a volume is known while a pod has mounted it.',

@@ -26,7 +26,7 @@ export function runCommand(
   const defaults = Object.fromEntries(
     allOptions(command).map((option) => [keyOf(flagOf(option)), option[2]]),
   );
-  return command.run(new Input(args, { ...defaults, ...typed }, command.name));
+  return command.run(new Input(args, { ...defaults, ...typed }, command));
 }
 
 function allOptions({ options, internalOptions = [] }: Command) {

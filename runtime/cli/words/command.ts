@@ -33,6 +33,11 @@ export interface Command {
    * device itself. `workstation`: anywhere.
    */
   readonly place: 'node' | 'device' | 'workstation';
+  /**
+   * When it changes nothing, and so may use a remembered site without its name: always, with these operations
+   * ('' for none), or without these options. Default: never.
+   */
+  readonly onlyReads?: true | readonly string[] | { readonly without: readonly string[] };
   /** Started by systemd or by other programs, not by people. */
   readonly isInternal?: boolean;
   readonly run: (input: Input) => Promise<unknown> | unknown;
@@ -63,15 +68,25 @@ export interface OptionRule {
 /** The arguments and options that the user typed, as text. */
 export class Input {
   readonly args: readonly string[];
-  /** The name of the command. */
-  readonly command: string;
+  readonly command: Pick<Command, 'name' | 'onlyReads'>;
   readonly #options: Readonly<Record<string, unknown>>;
 
   /** @param options by their names in camel case; options with a default always have a value */
-  constructor(args: readonly string[], options: Readonly<Record<string, unknown>>, command = '') {
+  constructor(
+    args: readonly string[],
+    options: Readonly<Record<string, unknown>>,
+    command: Input['command'] = { name: '' },
+  ) {
     this.command = command;
     this.args = args;
     this.#options = options;
+  }
+
+  get isReading(): boolean {
+    const { onlyReads = [] } = this.command;
+    if (onlyReads === true) return true;
+    if ('without' in onlyReads) return onlyReads.without.every((name) => this.text(name) === undefined);
+    return onlyReads.includes(this.args[0] ?? '');
   }
 
   without(name: string): Input {

@@ -1,11 +1,20 @@
-/** The administration methods for backups with volumes. */
+/** The administration methods for backups that need no running component, and the types of all others. */
+import * as z from 'zod';
+import { MethodTable, typed } from '../../admin/methods.ts';
+import type { RecoverAnswer } from '../../admin/protocol.ts';
 import type { BackupHeader, OpenBackup } from './backup-file.ts';
-import type { Manifest, SavedVolume, SourceFacts, WritingImage } from './manifest.ts';
-import type { FileAnswer, FileRequest, Repository, StoredBackup } from './repository.ts';
-import type { PlanItem } from './restore-plan.ts';
-import type { NamedRelease, SavedRelease } from './saved-release.ts';
+import { type Manifest, manifestSchema, type SourceFacts } from './manifest.ts';
+import {
+  type FileAnswer,
+  type FileRequest,
+  fileRequestSchema,
+  type Repository,
+  repositorySchema,
+  type StoredBackup,
+} from './repository.ts';
+import type { NamedRelease } from './saved-release.ts';
 
-type ChosenBackup = { backup: StoredBackup; manifest: Manifest };
+export type ChosenBackup = { backup: StoredBackup; manifest: Manifest };
 export type RestoreChoices = { confirm: string; replace: boolean; withoutVolumes: boolean };
 export type RestoredClaim = {
   state: 'restored' | 'awaitsPod';
@@ -23,7 +32,6 @@ export interface ClaimStatus {
 }
 /** `text` is progress for a person. The client answers a `request` with `backup.answer`. */
 export type BackupEvent = { text?: string; id?: string; request?: FileRequest };
-type ClaimChoices = { as: string; confirm: string; eraseFirst?: boolean } & Destination;
 /** Where a claim gets its new volume. A missing field means: as before. */
 export type Destination = { [Field in 'storageClass' | 'node' | 'disk']?: string | undefined };
 /** A file's state and volumes are uploaded first. */
@@ -37,7 +45,6 @@ export type NamespaceSource =
         manifest: Manifest | null;
       };
     };
-type Progress = { text: string };
 
 /** The keys that open a backup file by default. */
 export interface FileRecipients {
@@ -46,127 +53,115 @@ export interface FileRecipients {
   readonly siteKey: string | null;
 }
 
+interface OpenedBackup {
+  readonly id: number;
+  readonly header: BackupHeader;
+  /** Counts the claims and loaded images. It is missing without a quorum. */
+  readonly claims?: number;
+  readonly recipients: FileRecipients;
+  readonly protocol?: number;
+}
+
+/** The password of a repository seals the keys of the API instead of the enrolment secret. */
+const password = () => z.string().min(1);
+/** From the backup: the name of the old cluster, and the sealed keys of its API. */
+const sealedKeys = () =>
+  z.object({
+    from: z.string().max(256).default(''),
+    apiKeys: z.base64().max(60_000).nullable().default(null),
+  });
+const ofRepository = () => z.object({ repository: repositorySchema });
+export const uploadRoot = () => z.string().regex(/^upload\/[\w-]+$/);
+
+export const upkeepMethods = new MethodTable({
+  'backup.open': {
+    params: () => z.object({ password: password().optional() }),
+    result: typed<OpenedBackup>(),
+    // With a password of their own, the operator could open the keys that sign tokens.
+    role: ({ password }) => (password === undefined ? 'backup' : 'full'),
+  },
+  'backup.piece': {
+    params: () => z.object({ id: z.int(), offset: z.int().min(0) }),
+    result: typed<{ data: string }>(),
+    role: 'backup',
+    audited: ['id'],
+    isRepeated: true,
+  },
+  'backup.close': {
+    params: () => z.object({ id: z.int() }),
+    result: typed<null>(),
+    role: 'backup',
+    audited: ['id'],
+  },
+  'restore.begin': {
+    params: () =>
+      sealedKeys().extend({
+        password: password().optional(),
+        sizeBytes: z.int().min(1),
+        digest: z.string().regex(/^[0-9a-f]{64}$/),
+        /** The name of the new cluster. */
+        confirm: z.string(),
+        /** Whether to restore without the Secrets if the keys cannot be decrypted. */
+        withoutSecrets: z.boolean().default(false),
+        /** Whether a cluster of only this machine is given up. */
+        replace: z.boolean().default(false),
+      }),
+  },
+  'restore.piece': {
+    params: () => z.object({ data: z.base64() }),
+    result: typed<{ written: number }>(),
+    isRepeated: true,
+  },
+  'restore.finish': {
+    // An address that begins with a colon is on this machine.
+    params: () =>
+      z.object({ volumes: z.object({ manifest: manifestSchema, repository: repositorySchema }).optional() }),
+    result: typed<{ clusterName: string }>(),
+  },
+  /** Seals the keys for the Secrets of a backup file with a password. Null if the node has none. */
+  'restore.secretKeys': {
+    params: () => sealedKeys().extend({ password: password() }),
+    result: typed<{ sealed: string | null }>(),
+  },
+  /** Returns the `siteKey` of the cluster with this name, or null without its enrolment secret. */
+  'restore.siteKey': {
+    params: () => sealedKeys().pick({ from: true }),
+    result: typed<{ siteKey: string | null }>(),
+  },
+  recover: { params: () => z.object({ confirm: z.string().optional() }), result: typed<RecoverAnswer>() },
+});
+
+/** These also work on a blank machine. */
+export const blankMethods = new MethodTable({
+  'restore.keys': { params: ofRepository, result: typed<readonly string[]>() },
+  'restore.list': { params: ofRepository, result: typed<readonly StoredBackup[]>() },
+  'restore.siteFacts': {
+    params: () => ofRepository().partial().extend({ id: z.string() }),
+    result: typed<{ offered: NamedRelease | null; saved?: ChosenBackup }>(),
+    audited: ['id'],
+  },
+  'restore.site': {
+    params: () =>
+      ofRepository().extend({
+        id: z.string(),
+        confirm: z.string(),
+        replace: z.boolean(),
+        withoutVolumes: z.boolean(),
+      }),
+    result: typed<ChosenBackup>(),
+    audited: ['id'],
+  },
+  'restore.openUpload': {
+    params: () => z.object({ sizeBytes: z.int().min(0) }),
+    result: typed<{ root: string }>(),
+  },
+  'restore.upload': {
+    params: () => z.object({ root: uploadRoot(), request: fileRequestSchema }),
+    result: typed<FileAnswer>(),
+    isRepeated: true,
+  },
+});
+
 declare module '../../admin/methods.ts' {
-  interface AdminMethods {
-    'backup.open': {
-      /** With a password, that seals the keys of the API instead of the enrolment secret. */
-      params: { password?: string };
-      /** `claims` counts the claims and loaded images. It is missing without a quorum. */
-      result: {
-        id: number;
-        header: BackupHeader;
-        claims?: number;
-        recipients: FileRecipients;
-        protocol?: number;
-      };
-    };
-    'backup.volumes': { params: Empty; result: Manifest; event: BackupEvent };
-    'backup.answer': { params: { id: string; answer: FileAnswer }; result: Empty };
-
-    'backups.list': { params: Empty; result: readonly StoredBackup[] };
-    'backups.show': { params: { id: string }; result: ChosenBackup };
-    'backups.status': {
-      params: Empty;
-      result: { claims: readonly ClaimStatus[]; warnings: readonly string[] };
-    };
-    'backups.run': { params: Empty; result: { id: string; manifest: Manifest } };
-    'backups.check': { params: Empty; result: Empty };
-    'backups.delete': { params: { id: string }; result: Empty };
-    /** The first lets a restored site write to its repository, the second lets it use outside volumes. */
-    'backups.takeOver': { params: Empty; result: Empty };
-    'volumes.takeOver': { params: Empty; result: { volumes: readonly string[] } };
-    'backups.restoreClaim': {
-      params: ClaimChoices & { id: string; claim: string };
-      result: RestoredClaim;
-      event: Progress;
-    };
-    'restore.claimFrom': {
-      params: ClaimChoices & { id: string; claim: string; repository: Repository };
-      result: RestoredClaim;
-      event: Progress;
-    };
-    /** With a repository, it also chooses the backup. */
-    'restore.claimFacts': {
-      params: {
-        claim: string;
-        target: { namespace: string; name: string };
-        id: string;
-        repository?: Repository | 'addon';
-      };
-      result: {
-        running: readonly SavedRelease[];
-        writers?: readonly WritingImage[];
-        exists: boolean;
-        saved?: ChosenBackup;
-      };
-    };
-    'restore.namespace': {
-      params: Omit<RestoreChoices, 'replace'> & {
-        namespace: string;
-        source: NamespaceSource;
-        withoutSecrets: boolean;
-        withAccess: boolean;
-        eraseFirst?: boolean;
-        /** Whether it only answers, and changes nothing. */
-        isPlan: boolean;
-      };
-      result: {
-        id?: string;
-        madeAt: string;
-        plan: readonly PlanItem[];
-        /** The folders of a file that must be uploaded. */
-        folders: readonly string[];
-        /** A clause on why it needs `confirm`; null if it does not. */
-        unconfirmed: string | null;
-        /** The answering node's. */
-        protocol?: number;
-        notes: readonly string[];
-      };
-      event: Progress;
-    };
-    /** Seals the keys for the Secrets of a backup file with a password. Null if the node has none. */
-    'restore.secretKeys': {
-      params: { apiKeys: string | null; from: string; password: string };
-      result: { sealed: string | null };
-    };
-    /** Returns the `siteKey` of the cluster with this name, or null without its enrolment secret. */
-    'restore.siteKey': { params: { from: string }; result: { siteKey: string | null } };
-    'volumes.move': {
-      params: Destination & { claim: string };
-      result: { notes: readonly string[] };
-      event: Progress;
-    };
-
-    'volumes.snapshot': {
-      params: { claim: string; name?: string | undefined };
-      /** The new claims, as `NAMESPACE/NAME`. */
-      result: { snapshots: readonly string[]; notes: readonly string[] };
-      event: Progress;
-    };
-    'volumes.revert': {
-      params: { snapshot: string; confirm: string };
-      result: { claims: readonly string[]; notes: readonly string[] };
-      event: Progress;
-    };
-
-    /** These six also work on a blank machine. */
-    'restore.siteFacts': {
-      params: { repository?: Repository; id: string };
-      result: { offered: NamedRelease | null; saved?: ChosenBackup };
-    };
-    'restore.keys': { params: { repository: Repository }; result: readonly string[] };
-    'restore.list': { params: { repository: Repository }; result: readonly StoredBackup[] };
-    'restore.site': {
-      params: RestoreChoices & { repository: Repository; id: string };
-      result: ChosenBackup;
-    };
-    'restore.openUpload': { params: { sizeBytes: number }; result: { root: string } };
-    'restore.upload': { params: { root: string; request: FileRequest }; result: FileAnswer };
-    /** Without `root`, it only checks whether the claim can be restored. */
-    'restore.claim': {
-      params: ClaimChoices & { volume: SavedVolume; root?: string; madeAt?: string };
-      result: RestoredClaim | null;
-      event: Progress;
-    };
-  }
+  interface AdminMethods extends MethodsOf<typeof upkeepMethods>, MethodsOf<typeof blankMethods> {}
 }

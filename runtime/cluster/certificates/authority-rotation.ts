@@ -5,7 +5,6 @@
  * CA has signed a certificate for every member, and the overlap for clients has ended.
  */
 
-import * as z from 'zod';
 import type { AuthorityAnswer } from '../../admin/protocol.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import { caHashOf } from '../../peers/token.ts';
@@ -38,16 +37,6 @@ const maxCrossCertificates = 128;
 
 /** The value is the end of the overlap, in seconds of the cluster clock. */
 const overlapKey = text.encode(`${ownPrefix}ca-overlap`);
-
-export const authorityParams = z.object({
-  action: z.enum(['status', 'rotate', 'retire']),
-  overlapSeconds: z
-    .int()
-    .min(0)
-    .max(365 * 86_400)
-    .optional(),
-});
-export type AuthorityParams = z.infer<typeof authorityParams>;
 
 /** Runs on the leader. Throws `RpcError` or `StoreError`. */
 export async function rotateAuthority(context: MemberContext, overlapSeconds = 0): Promise<void> {

@@ -22,7 +22,7 @@ export const operatorParams = z.object({
 });
 export type OperatorParams = z.infer<typeof operatorParams>;
 
-const historyAnswer = z.object({ history: z.string().max(262_144) });
+export const historyAnswer = z.object({ history: z.string().max(262_144) });
 const answerMilliseconds = 10_000;
 
 /**

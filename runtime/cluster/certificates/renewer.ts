@@ -15,7 +15,7 @@ import { bundleOf } from './authority.ts';
 import type { RenewableCredentials, RenewedCertificates } from './renewable-credentials.ts';
 
 export const renewParams = z.object({ publicKey: z.string().max(1024) });
-const renewAnswer = z.object({
+export const renewAnswer = z.object({
   certificate: z.string().includes('BEGIN CERTIFICATE').max(65_536),
   caCertificate: z.string().includes('BEGIN CERTIFICATE').max(262_144),
 });

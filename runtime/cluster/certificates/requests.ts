@@ -3,27 +3,16 @@
  * CertificateSigningRequests. `issueRequestedCertificate` limits their content: no such certificate makes its
  * holder a member of the cluster or an administrator. (pkg/controller/certificates/authority/policies.go)
  */
-import * as z from 'zod';
+
+import type { ValidParams } from '../../admin/methods.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { MemberContext } from '../member-context.ts';
 import { readAuthority } from '../members/roster.ts';
 import { apiServiceAddress } from './api-names.ts';
 
-const minValidSeconds = 600;
-const maxValidSeconds = 365 * 24 * 3600;
 /** Certificates are valid from this long before they are issued, because clocks differ a little. */
 const backdateMilliseconds = 300_000;
-
-export const certificateParams = z.object({
-  /** PKCS#10 in PEM. */
-  request: z.string().max(65_536),
-  /** The names of the usages, as in a CertificateSigningRequest. */
-  usages: z.array(z.string().max(64)).max(32),
-  validSeconds: z.int().min(minValidSeconds).max(maxValidSeconds),
-});
-
-export type CertificateParams = z.infer<typeof certificateParams>;
 
 /**
  * Runs on a node with the sealing key. Throws `RpcError`, with the code `refused` if the cluster never gives
@@ -34,7 +23,7 @@ export type CertificateParams = z.infer<typeof certificateParams>;
  */
 export async function certifyRequest(
   { sealing, replica, certificates, ranges, log }: MemberContext,
-  { request, usages, validSeconds }: CertificateParams,
+  { request, usages, validSeconds }: ValidParams<'certificate'>,
   requester: NodeId,
   nowMilliseconds: number,
 ): Promise<{ readonly certificate: string }> {

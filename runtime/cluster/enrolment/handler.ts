@@ -3,7 +3,7 @@
  * enrolment for machines that know the secret. Runs on the leader.
  */
 
-import * as z from 'zod';
+import type { ValidParams } from '../../admin/methods.ts';
 import type { EnrolmentAnswer } from '../../admin/protocol.ts';
 import type { StateView } from '../../datastore/state-machine/reading.ts';
 import { findNode } from '../find-node.ts';
@@ -21,19 +21,10 @@ import {
   type WaitingApplicant,
 } from './records.ts';
 
-export const enrolmentActionParams = z.discriminatedUnion('action', [
-  z.object({ action: z.literal('list') }),
-  z.object({ action: z.literal('approve'), node: z.string().min(1).max(63) }),
-  z.object({ action: z.literal('refuse'), node: z.string().min(1).max(63) }),
-  z.object({ action: z.literal('open') }),
-  z.object({ action: z.literal('close') }),
-]);
-export type EnrolmentActionParams = z.infer<typeof enrolmentActionParams>;
-
 /** Carries out the action and returns the state afterwards. Throws `RpcError` or `StoreError`. */
 export async function serveEnrolmentAction(
   context: MemberContext,
-  params: EnrolmentActionParams,
+  params: ValidParams<'nodes.enrolment'>,
 ): Promise<EnrolmentAnswer> {
   // If the enrolment window has expired, record that now. Otherwise raising the time limit in the settings
   // could reopen the window.

@@ -5,11 +5,11 @@
  * can be told that it has expired.
  */
 
-import * as z from 'zod';
+import type { ValidParams } from '../../admin/methods.ts';
 import type { TokensAnswer } from '../../admin/protocol.ts';
 import type { StateView } from '../../datastore/state-machine/reading.ts';
 import { RpcError } from '../../peers/rpc.ts';
-import { createToken, formatToken, tokenIdOf, tokenIdPattern, tokenKeys } from '../../peers/token.ts';
+import { createToken, formatToken, tokenIdOf, tokenKeys } from '../../peers/token.ts';
 import { openSealedText, sealText } from '../certificates/authority.ts';
 import type { MemberContext } from '../member-context.ts';
 import { readAuthority } from '../members/roster.ts';
@@ -20,28 +20,11 @@ import { encodeToken, readToken, readTokens, type StoredToken, tokenKey } from '
 const daySeconds = 86_400;
 export const maxTokens = 20_000;
 
-export const tokenParams = z.discriminatedUnion('action', [
-  z.object({
-    action: z.literal('create'),
-    ttlSeconds: z
-      .int()
-      .min(1)
-      .max(365 * daySeconds)
-      .default(3600),
-    role: z.enum(['voter', 'spare']).default('voter'),
-    /** The key of the operator who asks. The agent sets it. */
-    by: z.string().optional(),
-  }),
-  z.object({ action: z.literal('list') }),
-  z.object({
-    action: z.literal('revoke'),
-    id: z.string().regex(tokenIdPattern, 'must be the 8 digits that trivet token list shows'),
-  }),
-]);
-export type TokenParams = z.infer<typeof tokenParams>;
-
 /** Runs on a voter. Throws `RpcError` or `StoreError`. */
-export async function serveTokens(context: MemberContext, params: TokenParams): Promise<TokensAnswer> {
+export async function serveTokens(
+  context: MemberContext,
+  params: ValidParams<'token'>,
+): Promise<TokensAnswer> {
   const view = context.replica.machine.view;
   switch (params.action) {
     case 'create':
@@ -63,7 +46,7 @@ export async function serveTokens(context: MemberContext, params: TokenParams): 
 
 async function create(
   context: MemberContext,
-  { ttlSeconds, role, by }: Extract<TokenParams, { action: 'create' }>,
+  { ttlSeconds, role, by }: Extract<ValidParams<'token'>, { action: 'create' }>,
 ): Promise<NonNullable<TokensAnswer['created']>> {
   const { sealing, replica, clock, store, log, settings } = context;
   const view = replica.machine.view;

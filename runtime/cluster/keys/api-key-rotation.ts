@@ -7,7 +7,6 @@
  * trust is replaced too.
  */
 
-import * as z from 'zod';
 import type { ApiKeysAnswer } from '../../admin/protocol.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import { sealText } from '../certificates/authority.ts';
@@ -24,9 +23,6 @@ import {
   openApiKeys,
   proxyName,
 } from './api-keys.ts';
-
-export const apiKeysParams = z.object({ action: z.enum(['status', 'rotate', 'retire']) });
-export type ApiKeysParams = z.infer<typeof apiKeysParams>;
 
 const text = new TextEncoder();
 /**

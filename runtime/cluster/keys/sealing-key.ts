@@ -17,7 +17,7 @@ import type { Configuration, NodeId } from '../../raft/types.ts';
 import { roleIn } from '../members/reports.ts';
 
 const keyBytes = 32;
-const keySchema = z.object({ key: z.string().regex(/^[0-9a-f]{64}$/) });
+export const sealingKeySchema = z.object({ key: z.string().regex(/^[0-9a-f]{64}$/) });
 const answerMilliseconds = 3_000;
 const everyMilliseconds = 1_000;
 /**
@@ -140,11 +140,11 @@ export class SealingKeeper {
    * Takes the key from another member. Resolves when the key is saved. Rejects with `RpcError` if that member
    * does not vote as far as this node knows, and with another error if writing fails.
    */
-  async take(from: NodeId, params: unknown): Promise<Record<string, never>> {
+  async take(from: NodeId, { key }: { readonly key: string }): Promise<Record<string, never>> {
     if (roleIn(this.#options.configuration(), from) !== 'voter')
       throw new RpcError('notVoter', 'Only a voter may give the sealing key.');
     this.#roundsWithoutVote = roundsUntilForgotten - roundsUntilVote;
-    await this.#keep(keySchema.parse(params).key);
+    await this.#keep(key);
     return {};
   }
 
@@ -182,7 +182,7 @@ export class SealingKeeper {
     for (const id of new Set([...voters, ...outgoing, ...learners])) {
       if (id === self) continue;
       const answer = await request(id, 'cluster.sealingKey', {}, answerMilliseconds).catch(() => null);
-      const parsed = keySchema.safeParse(answer);
+      const parsed = sealingKeySchema.safeParse(answer);
       if (!parsed.success) continue;
       try {
         await this.#keep(parsed.data.key);

@@ -6,7 +6,7 @@
  * is deleted at once.
  */
 
-import * as z from 'zod';
+import type { ValidParams } from '../../admin/methods.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import type { NodeId, RaftStatus } from '../../raft/types.ts';
 import { allTokens, encodeEnrolment, enrolmentKey, readEnrolment } from '../enrolment/records.ts';
@@ -25,13 +25,6 @@ import {
   retiredKey,
   rotationDueKey,
 } from './roster.ts';
-
-export const removeParams = z.object({
-  /** The node's name or id, or the beginning of its id. */
-  node: z.string().min(1).max(63),
-  force: z.boolean().default(false),
-});
-export type RemoveParams = z.infer<typeof removeParams>;
 
 /** Returns why a node cannot be removed at once; null if it can. */
 export function objectToForce(
@@ -55,7 +48,7 @@ export function objectToForce(
  */
 export async function beginRemoval(
   context: MemberContext,
-  { node, force }: RemoveParams,
+  { node, force }: ValidParams<'node.remove'>,
   online: (id: NodeId) => boolean,
 ): Promise<RemovedMember> {
   const { replica, identity, store } = context;

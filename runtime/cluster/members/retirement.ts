@@ -4,7 +4,7 @@
  * again.
  */
 
-import * as z from 'zod';
+import type { ValidParams } from '../../admin/methods.ts';
 import { monotonicNow } from '../../base/host/time.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import type { NodeId } from '../../raft/types.ts';
@@ -20,12 +20,10 @@ import {
   retiredKey,
 } from './roster.ts';
 
-export const retireParams = z.object({ id: z.string() });
-
 /** Runs on the leader. Throws `RpcError` or `StoreError`. */
 export async function retireMember(
   context: MemberContext,
-  { id }: z.infer<typeof retireParams>,
+  { id }: ValidParams<'node.retire'>,
   isOnline: (id: NodeId) => boolean,
 ): Promise<void> {
   const { replica, log } = context;

@@ -1,41 +1,10 @@
-/** The administration method `team`, and the request by which a member has a kubeconfig recorded. */
+/** The answer to `team`, and the request by which a member has a kubeconfig recorded. */
 import * as z from 'zod';
-import { operatorSchema } from '../../config/operators-schema.ts';
-import { type KubeconfigRow, type OperatorRole, operatorRoles, type TeamRecord } from '../../config/team.ts';
+import type { ValidParams } from '../../admin/methods.ts';
+import type { KubeconfigRow, OperatorRole, TeamRecord } from '../../config/team.ts';
 import { kubeconfigLabel } from './kubeconfig-key.ts';
 
-declare module '../../admin/methods.ts' {
-  interface AdminMethods {
-    team: { params: TeamParams; result: TeamAnswer };
-  }
-}
-
-const change = z.object({
-  name: z.string().min(1).max(80),
-  /** The key of the operator who asks. The agent sets it. */
-  by: z.string().optional(),
-});
-
-export const teamParams = z.discriminatedUnion('action', [
-  z.object({ action: z.literal('list') }),
-  change.extend({
-    action: z.literal('add'),
-    ...operatorSchema.shape,
-    role: z.enum(operatorRoles),
-    /** `until` is from the workstation's clock, in milliseconds, because that of a site may be wrong. */
-    lifetime: z.object({ seconds: z.int().min(1), until: z.int().min(0).max(8e15) }).optional(),
-  }),
-  change.extend({ action: z.literal('remove'), revokesIssued: z.boolean().optional() }),
-  change.extend({
-    action: z.literal('grant'),
-    user: z.string().max(80),
-    expiresAt: z.iso.datetime().max(30).optional(),
-  }),
-  // The name is that of a colleague, or the ID of an operator's kubeconfig.
-  change.extend({ action: z.literal('revoke') }),
-]);
-export type TeamParams = z.infer<typeof teamParams>;
-export type TeamChange = Exclude<TeamParams, { action: 'list' }>;
+export type TeamChange = Exclude<ValidParams<'team'>, { action: 'list' }>;
 
 export interface IssuedCredential {
   readonly kind: 'operator' | 'user' | 'token';

@@ -3,6 +3,7 @@
  * their reports, because spares have no datastore.
  */
 
+import type { ValidParams } from '../../admin/methods.ts';
 import { dateNow, monotonicNow, sleep } from '../../base/host/time.ts';
 import { protocolOfReport, teamForPreviousRelease } from '../../base/previous-release.ts';
 import type { Operator } from '../../config/operators-schema.ts';
@@ -20,7 +21,7 @@ import { hearOwnSettings, settingsKeyOf } from '../settings.ts';
 import { keyId } from './kubeconfig-key.ts';
 import { hasOwner, kubeconfigsUnder, withKubeconfig } from './plan-kubeconfigs.ts';
 import { findIssued, planExpiry, planTeam, type TeamSituation } from './plan-team.ts';
-import type { RecordAnswer, RecordParams, TeamAnswer, TeamChange, TeamParams } from './protocol.ts';
+import type { RecordAnswer, RecordParams, TeamAnswer, TeamChange } from './protocol.ts';
 import { readAuthorityIds, readTeam } from './stored-team.ts';
 
 /** A change waits this long for the members that are online. */
@@ -39,7 +40,7 @@ export class TeamDuty {
   }
 
   /** Throws `RpcError` or `StoreError`. */
-  async serve(params: TeamParams): Promise<TeamAnswer> {
+  async serve(params: ValidParams<'team'>): Promise<TeamAnswer> {
     this.#requireLeading();
     if (params.action === 'list') return this.#describe();
     const issued = await this.#inTurn(() => this.#change(params));

@@ -2,7 +2,8 @@
  * The operator's actions on vouchers: list them, refuse one, allow it again, or claim a batch of machines for
  * this cluster. Runs on the leader.
  */
-import * as z from 'zod';
+
+import type { ValidParams } from '../../admin/methods.ts';
 import type { VouchersAnswer } from '../../admin/protocol.ts';
 import type { StateView } from '../../datastore/state-machine/reading.ts';
 import { RpcError } from '../../peers/rpc.ts';
@@ -12,7 +13,6 @@ import { trustedKeys } from './admission.ts';
 import { fingerprintOfKey } from './format/batch-key.ts';
 import { readClaim } from './format/manifest.ts';
 import { parsePublicVoucher } from './format/voucher.ts';
-import { voucherIdPattern } from './format/voucher-id.ts';
 import { createCharter, maxSignatures, type OwnCharter, signCharter } from './proof.ts';
 import {
   charterKey,
@@ -32,19 +32,11 @@ import {
   voucherKey,
 } from './records.ts';
 
-const id = z.string().regex(voucherIdPattern, 'must be a voucher’s 12 digits, such as 1a2b-3c4d-5e6f');
-
-export const voucherParams = z.discriminatedUnion('action', [
-  z.object({ action: z.literal('list') }),
-  z.object({ action: z.literal('refuse'), id }),
-  z.object({ action: z.literal('allow'), id }),
-  /** The text of the claim file. */
-  z.object({ action: z.literal('claim'), claim: z.string().max(7 * 1024 * 1024) }),
-]);
-export type VoucherParams = z.infer<typeof voucherParams>;
-
 /** Carries out the action and returns the state afterwards. Throws `RpcError` or `StoreError`. */
-export async function serveVouchers(context: MemberContext, params: VoucherParams): Promise<VouchersAnswer> {
+export async function serveVouchers(
+  context: MemberContext,
+  params: ValidParams<'vouchers'>,
+): Promise<VouchersAnswer> {
   switch (params.action) {
     case 'list':
       break;

@@ -67,7 +67,7 @@ export const alerts = {
     },
   },
   memory: { mebibytes: 8, remark: 'at rest' },
-  methods: ['alerts.list', 'alerts.test'],
+  hasMethods: true,
   problems: {
     AlertsNotDelivered: {
       command: 'trivet alerts test',

@@ -12,8 +12,9 @@ import type { ComponentContext, NodeServices, RunningComponent, Server } from '.
 import { fleetSiteOf } from '../fleet/declaration.ts';
 import { readStatuses } from '../problems/read-statuses.ts';
 import { componentClient } from '../runner/rights.ts';
-import { type Alert, alertOf } from './alert.ts';
+import { alertOf } from './alert.ts';
 import { LocalRecord } from './local-record.ts';
+import { methods } from './methods.ts';
 import { Notifier, type NotifierOptions } from './notifier.ts';
 import { findReceivers, type Receivers } from './receivers.ts';
 import { send } from './send.ts';
@@ -21,13 +22,6 @@ import { watchSelf } from './watch-self.ts';
 import { readRecord, recordRef, watchSite } from './watch-site.ts';
 
 export { rights } from './rights.ts';
-
-declare module '../../admin/methods.ts' {
-  interface AdminMethods {
-    'alerts.list': { params: Empty; result: { alerts: readonly Alert[]; warnings: readonly string[] } };
-    'alerts.test': { params: Empty; result: { sent: readonly string[]; failures: readonly string[] } };
-  }
-}
 
 const limitMilliseconds = 5_000;
 /** A workflow answers before it runs. */
@@ -79,10 +73,10 @@ export async function start(context: ComponentContext): Promise<RunningComponent
       const { failures, failing } = await readRecord(client);
       return failures.map((text, index) => undelivered(failing[index] || `${index + 1}`, text));
     },
-    methods: {
+    methods: methods.serve({
       'alerts.list': () => listAlerts(client, notifier),
       'alerts.test': () => record.readSecrets().then(() => sendTest(receivers(), options)),
-    },
+    }),
     stop: (reason) => (reason === 'disabled' ? record.erase() : undefined),
   };
 }

@@ -3,14 +3,14 @@ import * as z from 'zod';
 import { manifestSchema, savedImagesSchema, savedVolumeSchema } from '../../cluster/backup/manifest.ts';
 import { fileAnswerSchema, fileRequestSchema, repositorySchema } from '../../cluster/backup/repository.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
-import { CallTable, noParams, noResult } from '../runner/call-table.ts';
+import { CallTable, noResult } from '../runner/call-table.ts';
 import { replacementSchema } from './replace/replacement.ts';
 import { orderSchema } from './restore/orders.ts';
 
+const namedSchema = z.object({ metadata: z.object({ namespace: z.string().min(1), name: z.string().min(1) }) });
 /** The API has validated the other fields. */
 const claimSchema = z.custom<ApiObject>(
-  (claim) => ['namespace', 'name'].every((field) => stringAt(claim, 'metadata', field) !== ''),
+  (claim) => namedSchema.safeParse(claim).success,
   'is not a PVC',
 );
 
@@ -48,7 +48,6 @@ export const sentManifestSchema = manifestSchema.extend({ images });
 
 export const backupCalls = new CallTable({
   'backup.ping': {
-    params: noParams,
     result: z.looseObject({ isOnTrial: z.boolean() }),
   },
   'backup.files': {
@@ -64,7 +63,7 @@ export const backupCalls = new CallTable({
     result: z.object({ images: images.exactOptional(), problems: z.array(z.string()).exactOptional() }),
   },
   'backup.fill': { params: orderSchema, result: noResult },
-  'replace.disks': { params: noParams, result: z.array(diskRoomSchema).readonly() },
+  'replace.disks': { result: z.array(diskRoomSchema).readonly() },
   'replace.volume': {
     params: claimSchema,
     result: z.object({ bytes: z.number(), files: z.number(), disk: z.string(), freeBytes: z.number() }),

@@ -5,18 +5,7 @@ export const volumeBackups = {
   name: 'volume-backups',
   folder: 'backup',
   lease: 'workloads',
-  methods: [
-    'backup.volumes',
-    'backup.answer',
-    'restore.claim',
-    'restore.claimFacts',
-    'restore.claimFrom',
-    'restore.namespace',
-    'volumes.takeOver',
-    'volumes.move',
-    'volumes.snapshot',
-    'volumes.revert',
-  ],
+  hasMethods: true,
   problems: {
     RestoreIncomplete: {
       followsOffline: true,

@@ -1,8 +1,6 @@
 /** Saves and restores the volumes of this node. It is always on, because `trivet backup` needs no addon. */
 
-import * as z from 'zod';
-import { checkParams } from '../../admin/check-params.ts';
-import type { AdminHandlers } from '../../admin/server.ts';
+import type { Served } from '../../admin/methods.ts';
 import { pause } from '../../base/clock.ts';
 import { existsSync } from '../../base/host/files.ts';
 import { setInterval } from '../../base/host/time.ts';
@@ -10,7 +8,6 @@ import { messageOf } from '../../base/message-of.ts';
 import { volumeMarks } from '../../base/previous-release.ts';
 import { listedProblems } from '../../base/problems/sentences.ts';
 import { repeat } from '../../base/repeat.ts';
-import { savedVolumeSchema } from '../../cluster/backup/manifest.ts';
 import { repositorySchema } from '../../cluster/backup/repository.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
@@ -22,6 +19,7 @@ import { finishCopy, giveUpCopy, readFingerprint } from './copy/handover.ts';
 import { removeIndexes } from './copy/volume-pair.ts';
 import { restoreImages } from './images/restore-images.ts';
 import { saveOwnImages } from './images/save-images.ts';
+import { methods } from './methods.ts';
 import { moveClaim } from './move/move-claim.ts';
 import { describeUnfinished } from './namespace/progress.ts';
 import { backupPaths } from './paths.ts';
@@ -31,7 +29,7 @@ import { runReplacements } from './replace/run-replacements.ts';
 import { isOnTrial, markNode } from './replace/settled-members.ts';
 import { removeVolumeContainer } from './restic/volume-container.ts';
 import { fillClaim } from './restore/fill-claim.ts';
-import { claimChoices, findTarget } from './restore/find-target.ts';
+import { findTarget } from './restore/find-target.ts';
 import { describeHeldVolumes, releaseHeldVolumes } from './restore/held-volumes.ts';
 import { readNeededSources } from './restore/needed-sources.ts';
 import { describeOrder, readOrders } from './restore/orders.ts';
@@ -129,26 +127,20 @@ export function start(context: ComponentContext): RunningComponent & ReleaseSnap
   };
 }
 
-function methodsOf(site: BackupContext, relays: Relays): AdminHandlers {
+function methodsOf(site: BackupContext, relays: Relays): Served {
   const here = (root: string) => repositorySchema.parse({ address: `${site.credentials().nodeId}:${root}` });
-  return {
+  return methods.serve({
     'backup.volumes': (_params, call) => {
       const repository = here(relays.open(call));
       return saveVolumes(site, (group) => ({ ...repository, folder: String(group) }), call.signal, {
         onGroup: (text) => call.emit({ text }),
       });
     },
-    'backup.answer': (params) => {
-      relays.answer(checkParams(z.uuid(), params.id), params.answer);
+    'backup.answer': ({ id, answer }) => {
+      relays.answer(id, answer);
       return {};
     },
-    'restore.claim': async (params, call) => {
-      const schema = claimChoices.extend({
-        volume: savedVolumeSchema,
-        root: z.string().optional(),
-        madeAt: z.string().default(''),
-      });
-      const { volume: source, root, madeAt, ...choices } = checkParams(schema, params);
+    'restore.claim': async ({ volume: source, root, madeAt, ...choices }, call) => {
       const facts = { madeAt, bytes: source.bytes };
       const target = await findTarget(site, choices, facts, source);
       return root === undefined
@@ -156,17 +148,15 @@ function methodsOf(site: BackupContext, relays: Relays): AdminHandlers {
         : await restoreClaim(site, { target, source, facts, repository: here(root) }, call);
     },
     'restore.claimFacts': (params, { signal }) => readClaimFacts(site, params, signal),
-    'restore.claimFrom': async (params, call) => {
-      const { repository } = checkParams(z.object({ repository: repositorySchema }), params);
-      return await restoreFromRepository(site, await reachRepository(site, repository), params, call);
-    },
+    'restore.claimFrom': async ({ repository, ...params }, call) =>
+      restoreFromRepository(site, await reachRepository(site, repository), params, call),
     'restore.namespace': async (params, call) =>
       (await import('./namespace/restore-namespace.ts')).restoreNamespace(site, params, call),
     'volumes.takeOver': async () => ({ volumes: await releaseHeldVolumes(site.client) }),
     'volumes.move': (params, call) => moveClaim(site, params, call),
     'volumes.snapshot': (params, call) => snapshotCommand(site, params, call),
     'volumes.revert': (params, call) => revertCommand(site, params, call),
-  };
+  });
 }
 
 /** A node that is cut off gives up its job, because a replicated volume must be free to move. */

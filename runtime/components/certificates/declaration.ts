@@ -55,7 +55,7 @@ export const certificates = {
   memory: { mebibytes: 5, remark: '`ingress` enables it' },
   // HTTPS at the ingress needs no further command.
   enabledBy: 'ingress',
-  methods: ['certificates.ca'],
+  hasMethods: true,
   problems: {
     CertificateFault: {
       help: 'A [certificate](certificates.md) cannot be issued, renewed or used. The message has the cause.',

@@ -16,18 +16,13 @@ import { componentClient } from '../runner/rights.ts';
 import { isClockSet } from './clock-is-set.ts';
 import { expiryMetric } from './expiry-metric.ts';
 import { machineNamesOf, ownHostsOf } from './machine-names.ts';
+import { methods } from './methods.ts';
 import { authorityRef, onlyTls, readProblems, removeOwnObjects } from './own-objects.ts';
 import { runCertificates } from './run-certificates.ts';
 import type * as signing from './signing.ts';
 import { onlyCertificates, pairIn } from './tls-secret.ts';
 
 export { rights } from './rights.ts';
-
-declare module '../../admin/methods.ts' {
-  interface AdminMethods {
-    'certificates.ca': { params: Empty; result: { certificate: string } };
-  }
-}
 
 const onlyDefaults = 'only for Ingresses that name no Secret; for all: trivet enable certificates';
 
@@ -73,7 +68,7 @@ export function start({
     details: () => (settings().enabled ? [] : [onlyDefaults]),
     clusterProblems: async () =>
       listedProblems('CertificateFault', 'Addon certificates', await readProblems(clientOf(server))),
-    methods: { 'certificates.ca': () => exportAuthority(clientOf(server)) },
+    methods: methods.serve({ 'certificates.ca': () => exportAuthority(clientOf(server)) }),
     stop: () => thread.close(),
   };
 }

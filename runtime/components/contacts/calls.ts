@@ -1,6 +1,6 @@
 /** The requests by which a release's trial learns with whom a pod has talked. */
 import * as z from 'zod';
-import { CallTable, noParams, noResult } from '../runner/call-table.ts';
+import { CallTable, noResult } from '../runner/call-table.ts';
 
 const contactsSchema = z.object({
   /** Whether it has accepted a connection. Probes and its own containers do not count. */
@@ -14,7 +14,7 @@ export type Contacts = z.infer<typeof contactsSchema>;
 export const recordingMilliseconds = 600_000;
 
 export const contactCalls = new CallTable({
-  'contacts.record': { params: noParams, result: noResult },
+  'contacts.record': { result: noResult },
   'contacts.read': {
     params: z.object({
       uid: z.string(),

@@ -36,7 +36,6 @@ export const dashboard = {
       forward: { to: 'node', field: 'dashboardPort' },
     },
   ],
-  methods: ['dashboard.links', 'certificates.ca'],
-  earlyMethods: ['dashboard.links'],
+  hasMethods: true,
   isSelfContained: true,
 } as const satisfies Addon;

@@ -1,5 +1,6 @@
 import t from 'tap';
 import { linkUser } from './link-user.ts';
+import { methods } from './methods.ts';
 
 t.test(
   'linkUser gives all rights only if no user is named, and knows colleagues and service accounts',
@@ -12,7 +13,7 @@ t.test(
       subjects,
     };
     const userOf = (params: object) => {
-      const { name, groups } = linkUser(params, { operator: 'olga' }, [binding]);
+      const { name, groups } = linkUser(methods.parse('dashboard.links', params), { operator: 'olga' }, [binding]);
       return [name, ...groups].join(' ').replaceAll('system:', '');
     };
     t.equal(userOf({}), 'olga masters authenticated');

@@ -1,24 +1,19 @@
 /** Decides whose rights the link of an operator has. Pure. */
 
-import * as z from 'zod';
-import { checkParams } from '../../admin/check-params.ts';
+import type { ValidParams } from '../../admin/methods.ts';
 import type { AdminCall } from '../../admin/server.ts';
 import { colleagueGroup, type Team } from '../../config/team.ts';
 import { viewersGroup } from '../../config/viewers-group.ts';
 import { groups, type UserInfo, withAuthenticatedGroup } from '../../kubernetes/api/user.ts';
 import type { Binding } from '../../kubernetes/apiserver/authorization/rbac-index.ts';
 
-const name = z.string().min(1).max(256);
-const linkParams = z.object({ user: name.optional(), groups: z.array(name).max(32).default([]) });
-
-/** @param bindings the ClusterRoleBindings. Throws `AdminRefusal`. */
+/** @param bindings the ClusterRoleBindings */
 export function linkUser(
-  params: unknown,
+  { user, groups: given }: ValidParams<'dashboard.links'>,
   { operator, role = 'full' }: Pick<AdminCall, 'operator' | 'role'>,
   bindings: readonly Binding[],
   colleagues: Team['colleagues'] = [],
 ): UserInfo {
-  const { user, groups: given } = checkParams(linkParams, params);
   if (role !== 'full') return userOf(`trivet:operator:${operator}`, [viewersGroup]);
   if (user === undefined) return userOf(operator ?? 'operator', [groups.masters]);
   // `trivet kubeconfig --user` adds a random suffix to the name of a colleague.

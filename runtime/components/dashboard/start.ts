@@ -11,6 +11,7 @@ import type { ComponentContext, RunningComponent } from '../component.ts';
 import { componentClient } from '../runner/rights.ts';
 import { readBindings, readPublishedAddress } from '../site-copy/stored-objects.ts';
 import { linkUser } from './link-user.ts';
+import { methods } from './methods.ts';
 import { serveDashboard } from './serve.ts';
 import { LoadHistory } from './site/load-history.ts';
 import { Observer } from './site/observer.ts';
@@ -55,7 +56,7 @@ export function start(context: ComponentContext): Dashboard {
     waitsFor: () => (port.open === null && port.problem === null ? starting : null),
     problems,
     details: () => ['to open it: trivet dashboard'],
-    methods: {
+    methods: methods.serve({
       'certificates.ca': () => exportAuthority(client),
       'dashboard.links': async (params, call) => {
         const bindings = params.user === undefined ? [] : await readBindings(store);
@@ -66,7 +67,7 @@ export function start(context: ComponentContext): Dashboard {
           (call.key === undefined || config().team.operators.some(isCaller));
         return await issue({ user, credential: null, isInTeam });
       },
-    },
+    }),
     pages: {
       dashboard: async (name) =>
         jsonAnswer(200, name === 'history' ? load.samples() : await observer.ownStatus()),

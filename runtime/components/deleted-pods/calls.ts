@@ -1,6 +1,6 @@
 /** The requests by which one node reads the kept logs of another. */
 import * as z from 'zod';
-import { CallTable, noParams } from '../runner/call-table.ts';
+import { CallTable } from '../runner/call-table.ts';
 
 const keptPod = z.object({
   /** Identifies it on its node, where a StatefulSet can leave several pods with one name. */
@@ -18,7 +18,7 @@ export type ContainerLog = z.infer<typeof containerLog>;
 export type NodePod = z.infer<typeof keptPod>;
 
 export const deletedPodCalls = new CallTable({
-  'deletedPods.list': { params: noParams, result: z.array(keptPod) },
+  'deletedPods.list': { result: z.array(keptPod) },
   'deletedPods.read': {
     params: keptPod.pick({ number: true, namespace: true, name: true }).extend({
       lines: z.int().min(0),

@@ -3,6 +3,5 @@ import type { Declaration } from '../declaration.ts';
 
 export const deletedPods = {
   name: 'deleted-pods',
-  methods: ['deletedPods.list', 'deletedPods.read'],
-  earlyMethods: ['deletedPods.list', 'deletedPods.read'],
+  hasMethods: true,
 } as const satisfies Declaration;

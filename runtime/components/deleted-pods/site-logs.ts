@@ -1,6 +1,6 @@
 /** Answers `trivet logs pods` and `trivet logs pod`, by asking all nodes. */
-import * as z from 'zod';
-import { checkParams } from '../../admin/check-params.ts';
+
+import type { ValidParams } from '../../admin/methods.ts';
 import { AdminRefusal } from '../../admin/server.ts';
 import { timeoutSignal } from '../../base/host/time.ts';
 import { messageOf } from '../../base/message-of.ts';
@@ -35,11 +35,6 @@ export interface LogSite extends Services {
 }
 
 const limitMilliseconds = 10_000;
-const readParams = z.object({
-  pod: z.string().regex(/^([^/]+\/)?[^/]+$/, 'must be NAME or NAMESPACE/NAME'),
-  lines: z.int().min(0).default(1_000),
-  previous: z.boolean().default(false),
-});
 
 export async function listDeleted(site: LogSite): Promise<DeletedPods> {
   const { self, nodes, leader } = await site.status();
@@ -66,8 +61,10 @@ export async function listDeleted(site: LogSite): Promise<DeletedPods> {
 }
 
 /** Rejects with `AdminRefusal`. */
-export async function readDeleted(site: LogSite, params: unknown): Promise<DeletedLog> {
-  const { pod: wanted, lines, previous } = checkParams(readParams, params);
+export async function readDeleted(
+  site: LogSite,
+  { pod: wanted, lines, previous }: ValidParams<'deletedPods.read'>,
+): Promise<DeletedLog> {
   const all = await listDeleted(site);
   const pod = choosePod(all, wanted);
   const request = { number: pod.number, namespace: pod.namespace, name: pod.name, lines, previous };

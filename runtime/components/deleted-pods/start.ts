@@ -1,15 +1,7 @@
 /** Serves the logs that nodes keep of deleted pods (`kubernetes/node/logs/kept-logs.ts`). */
 import type { ComponentContext, RunningComponent } from '../component.ts';
 import { deletedPodCalls } from './calls.ts';
-import type { DeletedLog, DeletedPods } from './site-logs.ts';
-
-declare module '../../admin/methods.ts' {
-  /** Only for full operators, like all logs of containers. */
-  interface AdminMethods {
-    'deletedPods.list': { params: Empty; result: DeletedPods };
-    'deletedPods.read': { params: { pod: string; lines?: number; previous?: boolean }; result: DeletedLog };
-  }
-}
+import { methods } from './methods.ts';
 
 export function start({ config, server, members, status }: ComponentContext): RunningComponent {
   const site = { server, members, status, logs: config().containers.logs };
@@ -20,9 +12,9 @@ export function start({ config, server, members, status }: ComponentContext): Ru
       'deletedPods.list': async () => (await own()).listOwn(site.logs),
       'deletedPods.read': async (params, signal) => (await own()).readOwn(site.logs, params, signal),
     }),
-    methods: {
+    methods: methods.serve({
       'deletedPods.list': async () => (await all()).listDeleted(site),
       'deletedPods.read': async (params) => (await all()).readDeleted(site, params),
-    },
+    }),
   };
 }

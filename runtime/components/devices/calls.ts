@@ -1,6 +1,6 @@
 /** The request by which one node lists the devices of another. */
 import * as z from 'zod';
-import { CallTable, noParams } from '../runner/call-table.ts';
+import { CallTable } from '../runner/call-table.ts';
 
 const pluggedDevice = z.object({
   title: z.string(),
@@ -18,5 +18,5 @@ const pluggedDevice = z.object({
 export type PluggedDevice = z.infer<typeof pluggedDevice>;
 
 export const deviceCalls = new CallTable({
-  'devices.list': { params: noParams, result: z.array(pluggedDevice) },
+  'devices.list': { result: z.array(pluggedDevice) },
 });

@@ -4,8 +4,7 @@ import type { Declaration } from '../declaration.ts';
 export const devices = {
   name: 'devices',
   lease: 'workloads',
-  methods: ['devices.list'],
-  earlyMethods: ['devices.list'],
+  hasMethods: true,
   problems: {
     DeviceMissing: {
       delaySeconds: 30,

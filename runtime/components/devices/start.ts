@@ -1,7 +1,6 @@
 /** Lets pods follow their devices to another machine, reports missing ones, and lists what is plugged in. */
 import { repeat } from '../../base/repeat.ts';
 import { deviceLabel, deviceNamespace, readDeviceObject } from '../../config/devices-schema.ts';
-import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
@@ -9,14 +8,8 @@ import { perform, removalOf } from '../../kubernetes/client/writes.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
 import { componentClient } from '../runner/rights.ts';
 import { deviceCalls } from './calls.ts';
-import type { SiteDevices } from './list-devices.ts';
+import { methods } from './methods.ts';
 import { deviceProblems, findStranded, findUnplaced, hasUnevenDevices, mayFollow } from './plan-moves.ts';
-
-declare module '../../admin/methods.ts' {
-  interface AdminMethods {
-    'devices.list': { params: Empty; result: SiteDevices };
-  }
-}
 
 const userAgent = 'trivet-devices/1';
 const roundMilliseconds = 5_000;
@@ -28,7 +21,9 @@ export function start(context: ComponentContext): RunningComponent {
   return {
     lead: (term, server) => followDevices(term, componentClient(server, userAgent)),
     calls: deviceCalls.serve({ 'devices.list': async () => (await listing()).listOwn(definitions()) }),
-    methods: { 'devices.list': async () => (await listing()).listSite(context, definitions()) },
+    methods: methods.serve({
+      'devices.list': async () => (await listing()).listSite(context, definitions()),
+    }),
     clusterProblems: async () => {
       const defined = await client.list({
         ...resources.configMaps,
@@ -66,7 +61,7 @@ function followDevices({ informers, clock, log, signal }: ControllerContext, cli
     ];
     await Promise.all([claims.synced, volumes.synced]);
     const volumeOf = (namespace: string, claim: string) =>
-      volumes.lister.byKey(stringAt(claims.lister.get(namespace, claim), 'spec', 'volumeName'));
+      volumes.lister.byKey(claims.lister.get(namespace, claim)?.spec?.volumeName ?? '');
     for (const { pod, device, holder } of due.filter((one) =>
       mayFollow(one, { nodes, volumeOf, ownerOf: () => null }),
     )) {

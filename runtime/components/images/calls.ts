@@ -1,6 +1,6 @@
 /** The calls by which nodes find, copy and keep the blobs of images. */
 import * as z from 'zod';
-import { CallTable, noParams, noResult } from '../runner/call-table.ts';
+import { byteStream, CallTable, noResult } from '../runner/call-table.ts';
 import { blobSchema, digestSchema } from './manifest.ts';
 import { recordSchema } from './store/record.ts';
 
@@ -15,7 +15,7 @@ export const imageCalls = new CallTable({
   },
   'images.read': {
     params: z.object({ digest: digestSchema, offset: z.int().min(0).default(0) }),
-    result: 'stream',
+    result: byteStream,
   },
   'images.verify': { params: z.object({ digest: digestSchema }), result: noResult },
   'images.claim': { params: z.object({ pull: z.string(), keys: strings }), result: z.boolean() },
@@ -26,5 +26,5 @@ export const imageCalls = new CallTable({
     result: recordSchema.pick({ manifests: true, blobs: true, platforms: true }).nullable(),
   },
   /** Answers the names of the loaded images of which the node has all blobs. */
-  'images.complete': { params: noParams, result: strings },
+  'images.complete': { result: strings },
 });

@@ -4,16 +4,7 @@ import type { Declaration } from '../declaration.ts';
 export const images = {
   name: 'images',
   lease: 'workloads',
-  methods: [
-    'images.begin',
-    'images.piece',
-    'images.commit',
-    'images.publish',
-    'images.list',
-    'images.remove',
-    'images.keepBefore',
-  ],
-  earlyMethods: ['images.list', 'images.keepBefore'],
+  hasMethods: true,
   problems: {
     ImageNotCopied: {
       command: 'trivet image list',

@@ -1,13 +1,13 @@
 /** Keeps the site's loaded images and those of other versions, and shares pulled layers. It is always on. */
 
 import type { ComponentContext, RunningComponent } from '../component.ts';
-import { imageMethods } from './methods.ts';
+import { imageMethods } from './answer-methods.ts';
 import { servePeers } from './peers/serve-peers.ts';
 import { siteSource } from './pulls/site-source.ts';
 import { type ImageSite, openSite } from './site.ts';
 import { Spares } from './spares/run-spares.ts';
 import { Copies } from './store/keep-copies.ts';
-import { systemCalls, systemMethods } from './system/requests.ts';
+import { systemCalls } from './system/requests.ts';
 import { runSharing } from './system/run-sharing.ts';
 import { SystemImages } from './system/system-images.ts';
 
@@ -31,7 +31,7 @@ export async function start(context: ComponentContext): Promise<RunningComponent
       void new Spares(site, term).run();
       void runSharing(site, term);
     },
-    methods: { ...imageMethods(site), ...systemMethods(system) },
+    methods: imageMethods(site, system),
     calls: { ...servePeers(site), ...systemCalls(system) },
     problems: () => [...copies.problems(), ...system.problems()],
   };

@@ -4,7 +4,7 @@ import type { Declaration } from '../declaration.ts';
 export const manifests = {
   name: 'manifests',
   lease: 'workloads',
-  methods: ['update.release'],
+  hasMethods: true,
   problems: {
     ManifestNotApplied: {
       isHealth: true,

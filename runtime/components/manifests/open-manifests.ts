@@ -1,7 +1,7 @@
 /** Connects the parts of this folder on one node. */
 
 import path from 'node:path';
-import type { AdminHandlers } from '../../admin/server.ts';
+import type { Served } from '../../admin/methods.ts';
 import type { Clock } from '../../base/clock.ts';
 import { existsSync, watch } from '../../base/host/files.ts';
 import type { Log } from '../../base/logging/log.ts';
@@ -24,6 +24,7 @@ import {
 } from './image-manifests.ts';
 import { fleetInventory, imageInventory, inventoryOf } from './inventory.ts';
 import { hashOfManifests, manifestsFile } from './manifest-list.ts';
+import { methods } from './methods.ts';
 import { runManifests } from './run-manifests.ts';
 import { runSources } from './run-sources.ts';
 import { readProblems } from './source-status.ts';
@@ -54,7 +55,7 @@ export interface Manifests {
   readonly lead: (context: ControllerContext, server: ClientOptions['server']) => void;
   /** Works on every node, not only on the leader. */
   readonly problems: () => Promise<readonly Problem[]>;
-  readonly methods: AdminHandlers;
+  readonly methods: Served;
   readonly stop: () => void;
 }
 
@@ -73,10 +74,10 @@ export function openManifests(options: OpenManifestsOptions): Manifests {
       const all = [...(await readProblems(client)), ...ownWarnings.values()];
       return [...new Map(all.map((one) => [one.key, one])).values()];
     },
-    methods: {
+    methods: methods.serve({
       'update.release': (params) =>
         answerAboutReleases(client, params, { ...options, signal: stopping.signal }),
-    },
+    }),
     stop: () => stopping.abort(),
   };
 }

@@ -50,7 +50,7 @@ export const monitoring = {
   },
   // Without containers, it only labels the Node, so that the other nodes collect its metrics.
   runsOnWitness: true,
-  methods: ['monitoring.grafana'],
+  hasMethods: true,
   problems: {
     MetricsIncomplete: {
       followsOffline: true,

@@ -6,9 +6,8 @@ import { problemIf, thisNode } from '../../base/problems/problem.ts';
 import { listedProblems } from '../../base/problems/sentences.ts';
 import { repeat, retry } from '../../base/repeat.ts';
 import { addonSettings } from '../../config/addons/list.ts';
-import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
-import { resources } from '../../kubernetes/client/object-ref.ts';
+import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import { explainMissingPrograms } from '../addons/missing-programs.ts';
 import type { ComponentContext, NodeServices, RunningComponent, Server } from '../component.ts';
 import { componentClient } from '../runner/rights.ts';
@@ -16,30 +15,14 @@ import { removeObjects } from './clean-up.ts';
 import { type Copy, explainCopies, findCopies } from './copies.ts';
 import { grantGrafana } from './grafana-access.ts';
 import { runHistory } from './history/run-history.ts';
+import type { GrafanaAccess } from './methods.ts';
+import { methods } from './methods.ts';
 import { namespace, noImage, ownName, queryPath, queryPort } from './names.ts';
-import { problemsOf, refOf } from './objects/shared-objects.ts';
+import { problemsOf } from './objects/shared-objects.ts';
 import { findImage, labelNode } from './own-node.ts';
 import { runCopies } from './run-copies.ts';
 
 export { rights } from './rights.ts';
-
-declare module '../../admin/methods.ts' {
-  interface AdminMethods {
-    'monitoring.grafana': { params: Empty; result: GrafanaAccess };
-  }
-}
-
-export interface GrafanaAccess {
-  readonly cluster: string;
-  /** The cluster's floating address, or else the address of the node that answers. */
-  readonly host: string;
-  readonly isFloating: boolean;
-  readonly port: number;
-  readonly path: string;
-  readonly token: string;
-  readonly ca: string;
-  readonly intervalSeconds: number;
-}
 
 const startMilliseconds = 60_000;
 const closedPort =
@@ -77,7 +60,7 @@ export async function start(context: ComponentContext): Promise<RunningComponent
     problems: () => problemIf('MetricsPortClosed', thisNode, config().api.metricsPort === 0 && closedPort),
     details: () => [`Prometheus’ API: http://${ownName}.${namespace}:${queryPort}`],
     clusterProblems: async () => (isStarting ? [] : readProblems(clientOf(server))),
-    methods: { 'monitoring.grafana': () => grafanaAccess(context) },
+    methods: methods.serve({ 'monitoring.grafana': () => grafanaAccess(context) }),
   };
 }
 
@@ -121,7 +104,8 @@ async function readCopies(client: ApiClient): Promise<readonly Copy[]> {
 }
 
 async function readProblems(client: ApiClient): Promise<readonly Problem[]> {
-  const lasting = stringAt(await client.find(refOf(problemsOf([]))), 'data', 'problems').split('\n');
+  const record = await client.find(refIn(resources.configMaps, problemsOf([]).metadata));
+  const lasting = record?.data?.problems?.split('\n') ?? [];
   return listedProblems('MetricsIncomplete', 'Addon monitoring', [
     ...explainCopies(await readCopies(client)),
     ...lasting.filter((line) => line !== ''),

@@ -1,4 +1,4 @@
 /** The call by which the shutdown of a site ends the pods of each machine first. */
-import { CallTable, noParams, noResult } from '../runner/call-table.ts';
+import { CallTable, noResult } from '../runner/call-table.ts';
 
-export const powerCalls = new CallTable({ 'power.stopPods': { params: noParams, result: noResult } });
+export const powerCalls = new CallTable({ 'power.stopPods': { result: noResult } });

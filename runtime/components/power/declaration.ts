@@ -3,6 +3,5 @@ import type { Declaration } from '../declaration.ts';
 
 export const power = {
   name: 'power',
-  methods: ['site.shutdown', 'pods.stop'],
-  earlyMethods: ['site.shutdown', 'pods.stop'],
+  hasMethods: true,
 } as const satisfies Declaration;

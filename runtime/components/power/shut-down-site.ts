@@ -3,8 +3,8 @@
  * moved, and nothing must be undone after the next start. A site whose battery is running out cannot wait,
  * so a machine that cannot take part is named, and does not stop the others.
  */
-import * as z from 'zod';
-import { checkParams } from '../../admin/check-params.ts';
+
+import type { ValidParams } from '../../admin/methods.ts';
 import { AdminRefusal } from '../../admin/server.ts';
 import type { MachineOutcome, SiteShutdown } from '../../admin/site-shutdown.ts';
 import { stopPodsMilliseconds } from '../../admin/stop-pods.ts';
@@ -22,7 +22,6 @@ export interface SiteOptions {
   readonly log: Log;
 }
 
-const schema = z.object({ confirm: z.string().nullable(), isUrgent: z.boolean().default(false) });
 /** The marks only save moves of pods, so the shutdown does not wait long for a quorum. */
 const markMilliseconds = 5_000;
 
@@ -37,9 +36,8 @@ const explanations: Readonly<Record<MachineOutcome['state'], (names: string) => 
 
 export async function shutDownSite(
   { cluster, tell, mark, stopPods, log }: SiteOptions,
-  params: Readonly<Record<string, unknown>>,
+  { confirm, isUrgent }: ValidParams<'site.shutdown'>,
 ): Promise<SiteShutdown> {
-  const { confirm, isUrgent } = checkParams(schema, params);
   if (confirm !== null && confirm !== cluster)
     throw new AdminRefusal(
       'refused',

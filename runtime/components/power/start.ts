@@ -11,6 +11,7 @@ import { switchedOffAnnotation } from '../../kubernetes/controllers/nodes/node-o
 import type { ComponentContext, RunningComponent } from '../component.ts';
 import { componentClient } from '../runner/rights.ts';
 import { powerCalls } from './calls.ts';
+import { methods } from './methods.ts';
 
 /** Stopped pods start again after this time, because the restart must have been called off. */
 const holdMilliseconds = 30_000;
@@ -36,7 +37,7 @@ export function start(context: ComponentContext): RunningComponent {
   return {
     // The machine then waits for the slowest pod of the site.
     calls: powerCalls.serve({ 'power.stopPods': () => stopOwnPods(powerRequestMilliseconds) }),
-    methods: {
+    methods: methods.serve({
       'pods.stop': () => stopOwnPods(holdMilliseconds),
       'site.shutdown': async (params) => {
         const { shutDownSite } = await import('./shut-down-site.ts');
@@ -45,7 +46,7 @@ export function start(context: ComponentContext): RunningComponent {
           askAgent(admin.socket, 'members.shutdown', { names });
         return await shutDownSite({ cluster: cluster.name, tell, mark, stopPods, log }, params);
       },
-    },
+    }),
   };
 }
 

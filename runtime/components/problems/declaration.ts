@@ -4,7 +4,7 @@ import type { Declaration } from '../declaration.ts';
 export const problems = {
   name: 'problems',
   lease: 'workloads',
-  methods: ['status.singlePoints'],
+  hasMethods: true,
   problems: {
     AddonPodFailing: {
       isHealth: true,

@@ -10,20 +10,14 @@ import type { ComponentContext, RunningComponent } from '../component.ts';
 import { componentClient } from '../runner/rights.ts';
 import type { Workloads } from './application-problems.ts';
 import { Delays } from './delays.ts';
-import type { SinglePoints } from './describe-point.ts';
 import { followWorkloads } from './follow-workloads.ts';
 import { readListRecord, SiteList } from './keep-list.ts';
+import { methods } from './methods.ts';
 import { askProblems } from './sources.ts';
 
 declare module '../component.ts' {
   interface UsableComponents {
     readonly problems: RunningProblems;
-  }
-}
-
-declare module '../../admin/methods.ts' {
-  interface AdminMethods {
-    'status.singlePoints': { params: Empty; result: SinglePoints | null };
   }
 }
 
@@ -65,9 +59,9 @@ export function start(context: ComponentContext): RunningProblems {
         if (leading?.list === list) leading = null;
       });
     },
-    methods: {
+    methods: methods.serve({
       'status.singlePoints': async () => (await import('./read-points.ts')).readSinglePoints(context),
-    },
+    }),
     pages: {
       'node-problems': () => jsonAnswer(200, nodeProblems().map(withoutLog)),
       'site-problems': () => jsonAnswer(200, ownList() ?? {}),

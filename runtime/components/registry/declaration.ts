@@ -26,5 +26,5 @@ export const registry = {
       purpose: '[the registry](site-images.md#push-an-image)',
     },
   ],
-  methods: ['certificates.ca'],
+  hasMethods: true,
 } as const satisfies Addon;

@@ -10,6 +10,7 @@ import type { ComponentContext, ComponentModule, RunningComponent } from '../com
 import { allRecords, recordIn, recordRef, registryHost } from '../images/store/record.ts';
 import { componentClient } from '../runner/rights.ts';
 import { Login, loginRef } from './login.ts';
+import { methods } from './methods.ts';
 import { serveRegistry } from './serve.ts';
 
 export { rights } from './rights.ts';
@@ -36,7 +37,7 @@ export async function start(context: ComponentContext): Promise<RunningComponent
         `user ${login.username}, password: kubectl -n kube-system get secret ${loginRef.name} -o jsonpath={.data.password} | base64 -d`,
       ];
     },
-    methods: { 'certificates.ca': () => exportAuthority(client) },
+    methods: methods.serve({ 'certificates.ca': () => exportAuthority(client) }),
     stop,
   };
 }

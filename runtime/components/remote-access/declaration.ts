@@ -59,8 +59,7 @@ export const remoteAccess = {
   ],
   localCommand:
     'at=/run/trivet/remote-access; umask 077; while :; do until [ -e $at/start ]; do sleep 1; done; rm $at/start; /usr/bin/setpriv --bounding-set=-all --no-new-privs /usr/bin/ssh -F $at/config -i $at/key -o UserKnownHostsFile=$at/known_hosts relay 2>>$at/log; done',
-  methods: ['remote-access.status', 'remote-access.open', 'remote-access.close'],
-  earlyMethods: ['remote-access.status', 'remote-access.open', 'remote-access.close'],
+  hasMethods: true,
   problems: {
     RelayUnreachable: {
       delaySeconds: 30,

@@ -3,9 +3,6 @@
  * the time limit on its own disk. So only a new key needs a quorum.
  */
 import path from 'node:path';
-import * as z from 'zod';
-import { checkParams } from '../../admin/check-params.ts';
-import { maxOpenMinutes } from '../../admin/remote-access.ts';
 import { type AdminCall, AdminRefusal } from '../../admin/server.ts';
 import { timeoutSignal } from '../../base/host/time.ts';
 import { messageOf } from '../../base/message-of.ts';
@@ -15,6 +12,7 @@ import type { ComponentContext, NodeServices, RunningComponent } from '../compon
 import { componentClient } from '../runner/rights.ts';
 import { Access } from './access.ts';
 import { openingCalls } from './calls.ts';
+import { methods } from './methods.ts';
 import { Opening } from './opening.ts';
 import { keyRef, SiteKey } from './site-key.ts';
 
@@ -24,7 +22,6 @@ const roundMilliseconds = 10_000;
 const callMilliseconds = 5_000;
 /** The request to close may have come through the relay, and its answer must still leave. */
 const farewellMilliseconds = 1_000;
-const openParams = z.object({ minutes: z.int().min(1).max(maxOpenMinutes) });
 const noKey =
   'This machine does not have the site’s key for the relay yet. It needs a quorum once to get it.';
 
@@ -64,12 +61,11 @@ export function start(context: ComponentContext): RunningComponent {
     waitsFor: () => (key.value === null && !key.isDamaged && access.obstacle() === null ? noKey : null),
     problems: () => access.problems(),
     details: () => [access.status().text],
-    methods: {
+    methods: methods.serve({
       'remote-access.status': () => access.status(),
-      'remote-access.open': (params, call) =>
-        change(checkParams(openParams, params).minutes, call).then(() => access.status()),
+      'remote-access.open': ({ minutes }, call) => change(minutes, call).then(() => access.status()),
       'remote-access.close': (_params, call) => change(0, call).then(() => access.status()),
-    },
+    }),
     calls: openingCalls.serve({
       'remote-access.compare': async (theirs) => {
         opening.adopt(theirs);

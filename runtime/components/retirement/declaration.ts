@@ -4,7 +4,7 @@ import type { Declaration } from '../declaration.ts';
 export const retirement = {
   name: 'retirement',
   lease: 'workloads',
-  methods: ['node.evacuate'],
+  hasMethods: true,
   problems: {
     MachineHasData: {
       command: 'trivet volumes',

@@ -2,9 +2,8 @@
  * Answers `node.evacuate`. Each round observes the cluster anew, so a repeated request continues where an
  * interrupted one has ended.
  */
-import * as z from 'zod';
-import { checkParams } from '../../admin/check-params.ts';
 import { askAgent, isAdminError } from '../../admin/client.ts';
+import type { ValidParams } from '../../admin/methods.ts';
 import { type AdminCall, AdminRefusal } from '../../admin/server.ts';
 import { pause } from '../../base/clock.ts';
 import { isSet, stringAt } from '../../kubernetes/api/objects/read-path.ts';
@@ -23,21 +22,9 @@ export interface Evacuation {
   readonly obstacles: readonly { readonly title: string; readonly reason: string }[];
 }
 
-declare module '../../admin/methods.ts' {
-  interface AdminMethods {
-    /** Moves a machine's volumes and copies to other machines. Only `skipsObstacles` goes on after one. */
-    'node.evacuate': {
-      params: { node: string; skipsObstacles: boolean };
-      result: Evacuation;
-      event: { text: string };
-    };
-  }
-}
-
 type Services = Pick<ComponentContext, 'members' | 'config' | 'clock'>;
 type Caller = Pick<AdminCall, 'signal' | 'emit'>;
 
-const schema = z.object({ node: z.string(), skipsObstacles: z.boolean() });
 const roundMilliseconds = 1_000;
 /** A volume whose step has not changed for this long counts as an obstacle. */
 const stalledMilliseconds = 900_000;
@@ -45,10 +32,9 @@ const stalledMilliseconds = 900_000;
 export async function evacuate(
   services: Services,
   client: ApiClient,
-  params: unknown,
+  { node, skipsObstacles }: ValidParams<'node.evacuate'>,
   caller: Caller,
 ): Promise<Evacuation> {
-  const { node, skipsObstacles } = checkParams(schema, params);
   const run = new EvacuationRun(services, client, node, caller);
   try {
     while (!(await run.round(skipsObstacles))) {

@@ -6,7 +6,6 @@
 import { askAgent } from '../../admin/client.ts';
 import { problemOf } from '../../base/problems/problem.ts';
 import { repeat } from '../../base/repeat.ts';
-import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import { applyConfigMap } from '../../kubernetes/client/object-records.ts';
@@ -14,6 +13,7 @@ import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import type { ComponentContext, RunningComponent, Server } from '../component.ts';
 import { formatSightings, parseSightings } from '../problems/sightings.ts';
 import { componentClient } from '../runner/rights.ts';
+import { methods } from './methods.ts';
 import {
   judgeMember,
   planRetirement,
@@ -32,13 +32,14 @@ export function start(context: ComponentContext): RunningComponent {
   const client = clientOf(context.server);
   return {
     lead: (term, tracked) => void run(context, term, clientOf(tracked)),
-    methods: {
+    methods: methods.serve({
       'node.evacuate': async (params, call) =>
         (await import('./evacuate.ts')).evacuate(context, client, params, call),
-    },
+    }),
     clusterProblems: async () => {
       if (context.members.known()?.every(({ isOnline }) => isOnline) !== false) return [];
-      const lines = stringAt(await client.find(recordRef), 'data', 'kept').matchAll(/^(\S+) (\S+) (.+)$/gm);
+      const { kept = '' } = (await client.find(recordRef))?.data ?? {};
+      const lines = kept.matchAll(/^(\S+) (\S+) (.+)$/gm);
       return [...lines].map(([, id, name, volumes]) =>
         problemOf('MachineHasData', `Node ${name}`, {
           title: `${name} was replaced, but stays a member because it has the data of ${volumes}.`,
@@ -63,7 +64,7 @@ async function run(
     if (isAtRest && members.every(({ isOnline }) => isOnline)) return;
     const [{ nodes, time }, found] = [await context.status(), await client.find(recordRef)];
     if (time === null) return;
-    const stored = (key: string): string => stringAt(found, 'data', key);
+    const stored = (key: string): string => found?.data?.[key] ?? '';
     // A restored backup has the record of another site.
     if (stored('cluster') === cluster.id)
       record ??= {

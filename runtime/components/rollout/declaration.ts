@@ -4,7 +4,7 @@ import type { Declaration } from '../declaration.ts';
 export const rollout = {
   name: 'rollout',
   lease: 'workloads',
-  methods: ['update.rollout', 'update.restart', 'update.begin', 'update.piece', 'update.offer'],
+  hasMethods: true,
   problems: {
     UpdateFailed: {
       command: 'trivet update status',

@@ -3,7 +3,7 @@
  * `pin`). Any node can answer these requests.
  */
 
-import * as z from 'zod';
+import type { ValidParams } from '../../admin/methods.ts';
 import type { RolloutAnswer } from '../../admin/protocol.ts';
 import { randomUUID } from '../../base/host/random.ts';
 import { headed, type Problem, problemOf, sentencesOf } from '../../base/problems/problem.ts';
@@ -22,16 +22,11 @@ import { explainFailure } from './step.ts';
 import { changeStored, readStored, type StoredState, unreadableState } from './stored-state.ts';
 import type { Subject } from './turn.ts';
 
-export const rolloutParams = z.discriminatedUnion('action', [
-  z.object({ action: z.enum(['status', 'pause', 'resume', 'unpin']) }),
-  /** `retry`: also install versions that have failed before. */
-  z.object({ action: z.literal('now'), retry: z.boolean().default(false) }),
-  z.object({ action: z.literal('pin'), version: z.string().min(1).max(64) }),
-]);
-export type RolloutParams = z.infer<typeof rolloutParams>;
-
 /** Rejects with an `ApiError` if the API does not answer. */
-export async function serveRollout(client: ApiClient, params: RolloutParams): Promise<RolloutAnswer> {
+export async function serveRollout(
+  client: ApiClient,
+  params: ValidParams<'update.rollout'>,
+): Promise<RolloutAnswer> {
   if (params.action === 'now' && params.retry) await retryVersions(client, null);
   if (params.action !== 'status')
     await changeStored(client, ({ state }) => ({ state: changed(state, params) }));
@@ -60,7 +55,7 @@ export async function retryVersions(
   }));
 }
 
-function changed(state: RolloutState, params: RolloutParams): RolloutState {
+function changed(state: RolloutState, params: ValidParams<'update.rollout'>): RolloutState {
   switch (params.action) {
     case 'pause':
       return { ...state, paused: true, startedByOperator: false };

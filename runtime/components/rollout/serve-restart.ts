@@ -1,7 +1,6 @@
 /** Answers the service that has installed an operator's update, and now wants to restart the machine. */
 
-import * as z from 'zod';
-import { checkParams } from '../../admin/check-params.ts';
+import type { ValidParams } from '../../admin/methods.ts';
 import type { RestartAnswer } from '../../admin/updates.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
@@ -20,19 +19,11 @@ export interface RestartSite {
   readonly rules: RolloutRules;
 }
 
-const restartParams = z.object({
-  version: z.string().min(1).max(64),
-  retry: z.boolean(),
-  force: z.boolean(),
-  waitedSeconds: z.number().min(0),
-});
-
 /** Rejects with an `ApiError` if the API does not answer. */
 export async function serveRestart(
   { client, node, members, rules }: RestartSite,
-  params: Readonly<Record<string, unknown>>,
+  request: ValidParams<'update.restart'>,
 ): Promise<RestartAnswer> {
-  const request = checkParams(restartParams, params);
   const { machines, onlyCopies } = await readMachines(client, members);
   const name = machines.find((one) => one.name === node)?.system?.name ?? '';
   if (request.retry) await retryVersions(client, { name, version: request.version });

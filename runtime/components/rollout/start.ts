@@ -1,3 +1,4 @@
+import type { ValidParams } from '../../admin/methods.ts';
 import type { RolloutAnswer } from '../../admin/protocol.ts';
 import { AdminRefusal } from '../../admin/server.ts';
 import { timeoutSignal } from '../../base/host/time.ts';
@@ -13,10 +14,11 @@ import type { SourceFacts } from '../nodes/system-facts.ts';
 import { rolloutCalls } from './calls.ts';
 import { followCountedHealth } from './counted-health.ts';
 import type { UpdatedMachine } from './machine.ts';
+import { methods } from './methods.ts';
 import { findLoss } from './observation.ts';
 import { startOwnMachine } from './own-machine.ts';
 import { realMachine } from './real-machine.ts';
-import { readProblems, rolloutParams, serveRollout } from './requests.ts';
+import { readProblems, serveRollout } from './requests.ts';
 import { type RolloutSettings, runRollout } from './run-rollout.ts';
 import { type RestartSite, readMachines, serveRestart } from './serve-restart.ts';
 import { serveCopy, serveSharedUpdate } from './shared-update.ts';
@@ -81,13 +83,13 @@ export function startRollout(context: ComponentContext, machine: UpdatedMachine)
           });
         },
       }),
-    methods: {
+    methods: methods.serve({
       'update.rollout': (params) => answer(client, params),
       'update.restart': (params) => refusing(() => serveRestart(site(), params)),
       'update.begin': (params) => refusing(() => upload.begin(params)),
       'update.piece': (params) => refusing(() => upload.piece(params)),
       'update.offer': (params) => refusing(() => upload.offer(params)),
-    },
+    }),
     clusterProblems: async () => (image === null ? [] : await readProblems(client)),
     pages: {
       updates: (name, query) =>
@@ -98,10 +100,8 @@ export function startRollout(context: ComponentContext, machine: UpdatedMachine)
 }
 
 /** Answers an operator's request about the updates of the cluster. Rejects with `AdminRefusal`. */
-async function answer(client: ApiClient, params: unknown): Promise<RolloutAnswer> {
-  const checked = rolloutParams.safeParse(params);
-  if (!checked.success) throw new AdminRefusal('invalid', 'action: this version does not know the request');
-  return await serveRollout(client, checked.data).catch((error: unknown) => {
+async function answer(client: ApiClient, params: ValidParams<'update.rollout'>): Promise<RolloutAnswer> {
+  return await serveRollout(client, params).catch((error: unknown) => {
     throw new AdminRefusal('unavailable', `The state of the updates is not available: ${messageOf(error)}`);
   });
 }

@@ -3,9 +3,7 @@
  * it from this one. Its signature is checked here only to refuse early: each machine checks it again as root.
  */
 import path from 'node:path';
-import * as z from 'zod';
-import { checkParams } from '../../admin/check-params.ts';
-import { updatePieceBytes } from '../../admin/updates.ts';
+import type { ValidParams } from '../../admin/methods.ts';
 import { appendFile } from '../../base/host/async-files.ts';
 import { statSync } from '../../base/host/files.ts';
 import { compareVersions } from '../../base/version-order.ts';
@@ -20,13 +18,6 @@ import { isFor } from './next-turn.ts';
 import { retryVersions } from './requests.ts';
 import type { Offered, RolloutState } from './state.ts';
 import { changeStored, readStored, unreadableState } from './stored-state.ts';
-
-type Params = Readonly<Record<string, unknown>>;
-
-const offerParams = z.object({ sha256: z.string().regex(/^[0-9a-f]{64}$/) });
-const base64 = z.string().max(2 * updatePieceBytes);
-const beginParams = offerParams.extend({ sizeBytes: z.int().min(1), head: base64, retry: z.boolean() });
-const pieceParams = offerParams.extend({ offset: z.int().min(0), data: base64 });
 
 export interface UploadOptions {
   readonly client: ApiClient;
@@ -46,9 +37,13 @@ export class Upload {
     this.#options = options;
   }
 
-  async begin(params: Params): Promise<{ version: string; presentBytes: number }> {
+  async begin({
+    sha256,
+    sizeBytes,
+    head,
+    retry,
+  }: ValidParams<'update.begin'>): Promise<{ version: string; presentBytes: number }> {
     const { client, directory, image } = this.#options;
-    const { sha256, sizeBytes, head, retry } = checkParams(beginParams, params);
     if (image === null)
       throw new Error('This machine does not run a Trivet image: name another with --node.');
     const state = (await readStored(client))?.state;
@@ -69,8 +64,7 @@ export class Upload {
     return { version, presentBytes: await prepareDownload(directory, file) };
   }
 
-  async piece(params: Params): Promise<Record<string, never>> {
-    const { sha256, offset, data } = checkParams(pieceParams, params);
+  async piece({ sha256, offset, data }: ValidParams<'update.piece'>): Promise<Record<string, never>> {
     const { sizeBytes } = this.#require(sha256).offered.file;
     const file = unfinishedFile(this.#options.directory, sha256);
     const bytes = Buffer.from(data, 'base64');
@@ -83,9 +77,9 @@ export class Upload {
     return {};
   }
 
-  async offer(params: Params): Promise<Record<string, never>> {
+  async offer({ sha256 }: ValidParams<'update.offer'>): Promise<Record<string, never>> {
     const { client, directory, publish } = this.#options;
-    const { offered, retry, keys } = this.#require(checkParams(offerParams, params).sha256);
+    const { offered, retry, keys } = this.#require(sha256);
     if (!(await finishDownload(directory, offered.file.sha256))) throw new Error(interrupted);
     await checkUpdateFile(path.join(directory, offered.file.sha256), keys);
     await publish();

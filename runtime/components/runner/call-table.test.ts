@@ -1,13 +1,13 @@
 import { text } from 'node:stream/consumers';
 import t from 'tap';
 import * as z from 'zod';
-import { CallTable, noParams } from './call-table.ts';
+import { byteStream, CallTable } from './call-table.ts';
 import { peerWith } from './testing/peer.ts';
 
 const { signal } = new AbortController();
 const calls = new CallTable({
   double: { params: z.object({ value: z.number() }), result: z.object({ value: z.number() }) },
-  read: { params: noParams, result: 'stream' },
+  read: { result: byteStream },
 });
 
 t.test('a handler gets only valid requests', async (t) => {

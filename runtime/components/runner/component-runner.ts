@@ -2,7 +2,8 @@
 
 import { setMaxListeners } from 'node:events';
 import type { AddonStatus } from '../../admin/addons.ts';
-import { type AdminCall, AdminRefusal, dispatch } from '../../admin/server.ts';
+import { dispatch } from '../../admin/methods.ts';
+import { type AdminCall, AdminRefusal } from '../../admin/server.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { delayOf, sentencesOf } from '../../base/problems/problem.ts';
 import { Trigger } from '../../base/repeat.ts';

@@ -6,7 +6,6 @@
 
 import { derived } from '../../base/derived.ts';
 import type { Log } from '../../base/logging/log.ts';
-import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import { ApiError } from '../../kubernetes/api/status.ts';
 import type { Attributes } from '../../kubernetes/apiserver/authorization/attributes.ts';
 import { attributesOf } from '../../kubernetes/apiserver/authorization/attributes.ts';
@@ -21,6 +20,7 @@ import type { Informers, Part } from '../../kubernetes/client/machinery/informer
 import { pathOf, type Resource } from '../../kubernetes/client/object-ref.ts';
 import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
 import type { AddonRights, ComponentModule, NodeServices, Server } from '../component.ts';
+import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 
 /** The client has the rights of the component to which the runner has given `server`. */
 export function componentClient(server: Server, userAgent: string): ApiClient {
@@ -92,8 +92,6 @@ export class RightsGuard {
 
 async function withCreatedName(asked: Attributes, request: HttpRequest): Promise<Attributes> {
   if (asked.kind !== 'resource' || asked.verb !== 'create' || asked.name !== '') return asked;
-  return {
-    ...asked,
-    name: stringAt(JSON.parse(Buffer.from(await request.readBody()).toString()), 'metadata', 'name'),
-  };
+  const body: Partial<ApiObject> | null = JSON.parse(Buffer.from(await request.readBody()).toString());
+  return { ...asked, name: body?.metadata?.name ?? '' };
 }

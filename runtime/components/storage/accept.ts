@@ -1,6 +1,6 @@
 /** Answers `trivet volumes accept`: an operator chooses the copy with which a volume goes on. */
-import * as z from 'zod';
-import { checkParams } from '../../admin/check-params.ts';
+
+import type { ValidParams } from '../../admin/methods.ts';
 import { AdminRefusal } from '../../admin/server.ts';
 import { ApiError } from '../../kubernetes/api/status.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
@@ -9,19 +9,6 @@ import type { Member } from '../../kubernetes/controllers/nodes/watch-nodes.ts';
 import { planAcceptance } from './plan-acceptance.ts';
 import { requireVolume } from './require-volume.ts';
 import { originOf, withRecord } from './volume-object.ts';
-
-const schema = z.object({
-  namespace: z.string(),
-  claim: z.string(),
-  node: z.string(),
-  confirm: z.string().nullable(),
-});
-
-declare module '../../admin/methods.ts' {
-  interface AdminMethods {
-    'volumes.accept': { params: z.infer<typeof schema>; result: Acceptance };
-  }
-}
 
 export interface Acceptance {
   readonly isDone: boolean;
@@ -38,10 +25,10 @@ export interface AcceptOptions {
 
 export async function acceptCopy(
   options: AcceptOptions,
-  params: Readonly<Record<string, unknown>>,
+  params: ValidParams<'volumes.accept'>,
 ): Promise<Acceptance> {
   const { client, cluster, members } = options;
-  const { namespace, claim, node, confirm } = checkParams(schema, params);
+  const { namespace, claim, node, confirm } = params;
   const title = `${namespace}/${claim}`;
   if (members === null)
     throw new AdminRefusal(

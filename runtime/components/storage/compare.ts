@@ -1,6 +1,6 @@
 /** Answers `trivet volumes compare`. The nodes do the work, so it goes on when the command has ended. */
-import * as z from 'zod';
-import { checkParams } from '../../admin/check-params.ts';
+
+import type { ValidParams } from '../../admin/methods.ts';
 import { AdminRefusal } from '../../admin/server.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { ApiError } from '../../kubernetes/api/status.ts';
@@ -10,14 +10,6 @@ import type { VolumeRecord } from '../../kubernetes/controllers/volumes/replicat
 import { blockBytes, canCompare, comparisonOf, explainDifferences, withComparison } from './comparison.ts';
 import { requireVolume } from './require-volume.ts';
 import { withRecord } from './volume-object.ts';
-
-const schema = z.object({ namespace: z.string(), claim: z.string(), begin: z.boolean() });
-
-declare module '../../admin/methods.ts' {
-  interface AdminMethods {
-    'volumes.compare': { params: z.infer<typeof schema>; result: ComparisonAnswer };
-  }
-}
 
 export interface ComparisonAnswer {
   /** Null when the comparison has ended. */
@@ -35,10 +27,10 @@ export interface CompareOptions {
 
 export async function compareCopies(
   options: CompareOptions,
-  params: Readonly<Record<string, unknown>>,
+  params: ValidParams<'volumes.compare'>,
 ): Promise<ComparisonAnswer> {
   const { client, hasQuorum, probe } = options;
-  const { namespace, claim, begin } = checkParams(schema, params);
+  const { namespace, claim, begin } = params;
   const title = `${namespace}/${claim}`;
   if (!hasQuorum)
     throw new AdminRefusal('unavailable', 'Comparing copies needs a quorum: see trivet status.');

@@ -21,5 +21,5 @@ export const storage = {
     { name: 'trivet-disk-guard.service', wantedBy: null },
   ],
   scripts: ['stop-replicas'],
-  methods: ['volumes.accept', 'volumes.compare'],
+  hasMethods: true,
 } as const satisfies Addon;

@@ -9,6 +9,7 @@ import type { ComponentContext, NodeServices, RunningComponent } from '../compon
 import { acceptCopy } from './accept.ts';
 import { storageCalls } from './calls.ts';
 import { compareCopies } from './compare.ts';
+import { methods } from './methods.ts';
 import { clientOf, readVolumeProblems } from './node/start.ts';
 import { offerOf, writeOffer } from './offer.ts';
 import { ownClass } from './own-class.ts';
@@ -24,7 +25,7 @@ export async function start(context: ComponentContext): Promise<RunningComponent
   return {
     waitsFor,
     details: () => [`StorageClass: replicated${isLocalNode ? ', with one copy on local nodes' : ''}`],
-    methods: {
+    methods: methods.serve({
       'volumes.accept': (params) => {
         const cluster = { id: credentials().clusterId, name: config().cluster.name };
         return acceptCopy(
@@ -43,7 +44,7 @@ export async function start(context: ComponentContext): Promise<RunningComponent
           );
         return compareCopies({ client, hasQuorum: serving.obstacle === null, probe }, params);
       },
-    },
+    }),
     clusterProblems: async () => {
       const { provisioner = ownClass.provisioner } = (await client.find(classRef)) ?? {};
       const foreign = `The StorageClass replicated belongs to ${provisioner}: delete it, or create another class with the provisioner ${replicatedProvisioner}.`;

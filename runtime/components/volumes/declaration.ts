@@ -3,16 +3,7 @@ import type { Declaration } from '../declaration.ts';
 
 export const volumes = {
   name: 'volumes',
-  methods: [
-    'volumes.list',
-    'volumes.stored',
-    'volumes.bringBack',
-    'volumes.erase',
-    'disks.unused',
-    'disks.erase',
-    'disks.unlock',
-  ],
-  earlyMethods: ['volumes.list', 'volumes.stored', 'disks.unused', 'disks.erase', 'disks.unlock'],
+  hasMethods: true,
   problems: {
     VolumeHeld: {
       severity: 'critical',

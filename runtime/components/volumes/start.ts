@@ -15,14 +15,8 @@ import { mayOffer } from './disks/await-offers.ts';
 import { diskCalls, offerCalls } from './disks/calls.ts';
 import type { DiskNode } from './disks/disk-node.ts';
 import { DiskKeeper } from './disks/keep-disks.ts';
-import type { VolumesAnswer } from './list-volumes.ts';
+import { methods } from './methods.ts';
 import { noticeReleased } from './released-volumes.ts';
-
-declare module '../../admin/methods.ts' {
-  interface AdminMethods {
-    'volumes.list': { params: Empty; result: VolumesAnswer };
-  }
-}
 
 const roundMilliseconds = 2_000;
 
@@ -55,7 +49,7 @@ export function start(context: ComponentContext): RunningComponent {
         : [];
       return [...noticeReleased(items), ...ofDrivers];
     },
-    methods: {
+    methods: methods.serve({
       'volumes.list': async () => (await import('./list-volumes.ts')).listVolumes(context),
       'volumes.stored': async () => (await requests()).listStored(node()),
       'volumes.bringBack': async (params) => (await requests()).bringBack(node(), params),
@@ -64,7 +58,7 @@ export function start(context: ComponentContext): RunningComponent {
       'disks.unused': async () => (await orders()).listUnused(),
       'disks.erase': async (params) => (await orders()).orderErasure(node(), params),
       'disks.unlock': async (params) => (await orders()).orderUnlocking(node(), params),
-    },
+    }),
   };
 }
 

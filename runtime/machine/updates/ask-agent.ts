@@ -8,13 +8,6 @@ import { messageOf } from '../../base/message-of.ts';
 import { type Contacts, noContacts } from './contacts.ts';
 import type { ContainerCheck, HealthLook } from './health.ts';
 
-declare module '../../admin/methods.ts' {
-  interface AdminMethods {
-    'containers.check': { params: Empty; result: ContainerCheck };
-    'update.contacts': { params: Empty; result: Contacts };
-  }
-}
-
 /** The time limit is long, so that a good version does not fail its trial on a slow machine. */
 const patience = { timeoutMilliseconds: 30_000 };
 

@@ -15,12 +15,13 @@ import t from 'tap';
 import { addImage, tarOf, writeIndex } from '../../../image/builder/containers/testing/write-layout.ts';
 import { debianPrograms } from '../../../image/builder/packages/testing/debian-programs.ts';
 import { type AdminClient, askAgent, connectAdmin } from '../../admin/client.ts';
-import { dispatch, serveAdminSocket } from '../../admin/server.ts';
+import { dispatch } from '../../admin/methods.ts';
+import { serveAdminSocket } from '../../admin/server.ts';
 import { readImages } from '../../cli/image/archive-images.ts';
 import { sendImages } from '../../cli/image/send-images.ts';
 import { createAuthority } from '../../components/certificates/signing.ts';
+import { imageMethods } from '../../components/images/answer-methods.ts';
 import { blobOf, mediaTypes } from '../../components/images/manifest.ts';
-import { imageMethods } from '../../components/images/methods.ts';
 import { hexOf } from '../../components/images/store/blob-store.ts';
 import { openSites, storeBlobs, testImage } from '../../components/images/testing/open-sites.ts';
 import { Login } from '../../components/registry/login.ts';
@@ -28,6 +29,7 @@ import { serveRegistry } from '../../components/registry/serve.ts';
 import { openListener } from '../../kubernetes/apiserver/http/listener.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { until } from '../../testing/until.ts';
+import { SystemImages } from '../../components/images/system/system-images.ts';
 
 t.setTimeout(300_000);
 const [loader = '', ...program] = (await debianPrograms('docker-registry', 'skopeo'))('usr/bin/skopeo');
@@ -54,7 +56,7 @@ const [one, two] = await Promise.all(
 );
 const admin = await serveAdminSocket(
   at('admin'),
-  (call) => dispatch(imageMethods(a), call) ?? Promise.resolve(),
+  (call) => dispatch(imageMethods(a, new SystemImages(a)), call) ?? Promise.resolve(),
 );
 t.teardown(() => admin.close());
 

@@ -120,7 +120,7 @@ t.test(
     const options = { podsDirectory, ask, api: site.client, volumes: site.client, nodeName: 'a' };
     writeFileSync(`${await provideLocalDirectory(options, { metadata: { name: 'v' } })}/sales`, '');
     const node = await site.addNode('a', podsDirectory);
-    const request = { id: (await listStored(node)).stored[0]?.id, claim: null, confirm: null };
+    const request = { id: (await listStored(node)).stored[0]!.id, claim: null, confirm: null };
     await t.rejects(bringBack(node, request), /name one with --as/);
     await finish(bringBack(node, { ...request, claim: { namespace: 'a', name: 'data' } }));
     await site.look();

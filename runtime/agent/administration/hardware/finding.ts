@@ -7,12 +7,6 @@ export interface Finding {
   readonly text: string;
 }
 
-declare module '../../../admin/methods.ts' {
-  interface AdminMethods {
-    'system.hardware': { params: Empty; result: readonly Finding[] };
-  }
-}
-
 /** A finding that is a warning if there is a problem. */
 export function judge(topic: Finding['topic'], facts: string, problem: string | false): Finding {
   return problem

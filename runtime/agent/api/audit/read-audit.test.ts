@@ -25,7 +25,7 @@ t.test('readAuditAfter returns each event once, while the files rotate', async (
   t.same(numbersIn(text), [...Array(35).keys()]);
   const config = { api: { audit: { file } } } as Config;
   const last = async (lines: number) =>
-    numbersIn((await readAll(await answerAuditLog(config, { lines }))).text);
+    numbersIn((await readAll(await answerAuditLog(config, { lines, after: null }))).text);
   t.same([await last(0), await last(2), await last(4)], [[], [33, 34], [31, 32, 33, 34]]);
   t.equal((await last(1_000)).length, 11);
 });

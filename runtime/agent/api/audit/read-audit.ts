@@ -6,8 +6,7 @@
 import { hash } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
 import path from 'node:path';
-import * as z from 'zod';
-import { checkParams } from '../../../admin/check-params.ts';
+import type { ValidParams } from '../../../admin/methods.ts';
 import type { LogsAnswer } from '../../../admin/protocol.ts';
 import { AdminRefusal } from '../../../admin/server.ts';
 import { open } from '../../../base/host/async-files.ts';
@@ -17,12 +16,6 @@ import type { Config } from '../../../config/schema.ts';
 const maxBytes = 2 * 1024 * 1024;
 /** These bytes of the first event contain its ID and its stage. */
 const headBytes = 256;
-
-const logsParams = z.object({
-  lines: z.int().min(0).default(1_000),
-  after: z.string().max(300).nullable().default(null),
-  previous: z.literal(false, 'the audit log continues after a restart: leave out --previous').optional(),
-});
 
 interface LogFile {
   readonly id: string;
@@ -35,8 +28,10 @@ export function auditFileOf({ api, dataDirectory }: Config): string {
 }
 
 /** Rejects with `AdminRefusal`. */
-export async function answerAuditLog(config: Config, params: unknown): Promise<LogsAnswer> {
-  const { lines, after } = checkParams(logsParams, params);
+export async function answerAuditLog(
+  config: Config,
+  { lines, after }: Pick<ValidParams<'logs'>, 'lines' | 'after'>,
+): Promise<LogsAnswer> {
   const file = auditFileOf(config);
   const start = after ?? (await findLastLines(file, lines));
   if (start === '' && config.api.audit === undefined)

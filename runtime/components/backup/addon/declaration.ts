@@ -62,16 +62,7 @@ export const backup = {
     packages: ['restic', 'coreutils', 'libc6'],
     programs: ['usr/bin/restic', 'usr/bin/sleep', 'usr/bin/sync'],
   },
-  methods: [
-    'backups.list',
-    'backups.show',
-    'backups.status',
-    'backups.run',
-    'backups.check',
-    'backups.delete',
-    'backups.takeOver',
-    'backups.restoreClaim',
-  ],
+  hasMethods: true,
   problems: {
     BackupFailed: {
       followsOffline: true,

@@ -1,8 +1,6 @@
 /** Starts the addon `backup`. Every node answers its commands, and one node changes the repository. */
 
-import * as z from 'zod';
-import { checkParams } from '../../../admin/check-params.ts';
-import type { AdminHandlers } from '../../../admin/server.ts';
+import type { Served } from '../../../admin/methods.ts';
 import { pause } from '../../../base/clock.ts';
 import type { Problem } from '../../../base/problems/problem.ts';
 import { problemIf, problemOf, sentencesOf } from '../../../base/problems/problem.ts';
@@ -24,6 +22,7 @@ import { planVolumes } from '../volumes/plan-volumes.ts';
 import { BackupLeader, occasionOf, scheduleOf } from './backup-leader.ts';
 import { leaderCalls } from './calls.ts';
 import { lastSaved, statusOfClaims } from './claim-status.ts';
+import { methods } from './methods.ts';
 import { needsRepository, readRecord, readRepository, recordRef } from './own-objects.ts';
 import type { RunRecord } from './plan-schedule.ts';
 import { verificationOf, warningsOf } from './plan-schedule.ts';
@@ -31,7 +30,6 @@ import { verificationWarnings } from './plan-verification.ts';
 
 export { rights } from './rights.ts';
 
-const withId = z.object({ id: z.string() });
 /** A command waits this long for the election of the addon's leader. */
 const electionSeconds = 45;
 
@@ -120,15 +118,10 @@ function waitingFor(sentence: string, site: BackupContext): RunningComponent {
   };
 }
 
-function methodsOf(site: BackupContext): AdminHandlers {
+function methodsOf(site: BackupContext): Served {
   const open = async (signal: AbortSignal) =>
     openSession(site, (await readRepository(site)).repository, signal);
-  const show = async (id: string, signal: AbortSignal) => {
-    await using session = await open(signal);
-    const backup = chooseBackup(backupsIn(await listSnapshots(session)), id);
-    return { backup, manifest: await readManifest(session, backup) };
-  };
-  return {
+  return methods.serve({
     'backups.list': async (_params, { signal }) => {
       await using session = await open(signal);
       return backupsIn(await listSnapshots(session));
@@ -146,15 +139,18 @@ function methodsOf(site: BackupContext): AdminHandlers {
         warnings: problemsFor(site, record).map(sentencesOf),
       };
     },
-    'backups.show': (params, { signal }) => show(checkParams(withId, params).id, signal),
+    'backups.show': async ({ id }, { signal }) => {
+      await using session = await open(signal);
+      const backup = chooseBackup(backupsIn(await listSnapshots(session)), id);
+      return { backup, manifest: await readManifest(session, backup) };
+    },
     'backups.run': (_params, { signal }) => askLeader(site, 'backups.run', {}, signal),
     'backups.check': (_params, { signal }) => askLeader(site, 'backups.check', {}, signal),
     'backups.takeOver': (_params, { signal }) => askLeader(site, 'backups.takeOver', {}, signal),
-    'backups.delete': (params, { signal }) =>
-      askLeader(site, 'backups.delete', checkParams(z.object({ id: z.string().min(1) }), params), signal),
+    'backups.delete': (params, { signal }) => askLeader(site, 'backups.delete', params, signal),
     'backups.restoreClaim': async (params, call) =>
       restoreFromRepository(site, (await readRepository(site)).repository, params, call),
-  };
+  });
 }
 
 async function askLeader<Name extends CallName<typeof leaderCalls>>(

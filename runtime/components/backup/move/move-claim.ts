@@ -3,7 +3,7 @@
  * `../replace/` does the work.
  */
 
-import { checkParams } from '../../../admin/check-params.ts';
+import type { ValidParams } from '../../../admin/methods.ts';
 import { randomUUID } from '../../../base/host/random.ts';
 import { claimKey, megabytes } from '../../../cluster/backup/manifest.ts';
 import type { Destination } from '../../../cluster/backup/methods.ts';
@@ -19,30 +19,16 @@ import type { BoundClaim } from '../replace/plan-switch.ts';
 import type { Caller } from '../replace/replace-volumes.ts';
 import { replaceVolumes } from '../replace/replace-volumes.ts';
 import { requireSettledMembers } from '../replace/settled-members.ts';
-import {
-  destinationSchema,
-  findCompanions,
-  planTransfer,
-  requireClass,
-  surveyClaim,
-  surveyRooms,
-} from '../replace/survey.ts';
-import { claimChoices } from '../restore/find-target.ts';
+import { findCompanions, planTransfer, requireClass, surveyClaim, surveyRooms } from '../replace/survey.ts';
 import type { BackupContext } from '../site.ts';
 import { requireQuorum } from '../site.ts';
 import { isManaged, nodeOf } from '../volumes/plan-volumes.ts';
 
-const moveParams = destinationSchema.extend({ claim: claimChoices.shape.as });
-
 export async function moveClaim(
   site: BackupContext,
-  params: unknown,
+  { claim: [namespace, name], ...destination }: ValidParams<'volumes.move'>,
   caller: Caller,
 ): Promise<{ notes: readonly string[] }> {
-  const {
-    claim: [namespace, name],
-    ...destination
-  } = checkParams(moveParams, params);
   requireQuorum(site);
   await requireSettledMembers(site);
   const claim = await site.client.find(claimRefOf({ namespace, name }));

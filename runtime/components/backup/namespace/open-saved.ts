@@ -1,15 +1,15 @@
 /** Finds the backup from which a namespace is restored: an uploaded file, or one in a repository. */
 import path from 'node:path';
-import * as z from 'zod';
 import { asOperator } from '../../../admin/as-operator.ts';
 import { open } from '../../../base/host/async-files.ts';
 import { randomUUID } from '../../../base/host/random.ts';
 import { type OpenBackup, openBackup } from '../../../cluster/backup/backup-file.ts';
-import { type Manifest, manifestSchema } from '../../../cluster/backup/manifest.ts';
+import type { Manifest } from '../../../cluster/backup/manifest.ts';
 import { type Repository, repositorySchema, type StoredBackup } from '../../../cluster/backup/repository.ts';
 import type { ApiKeys } from '../../../cluster/keys/api-keys.ts';
 import { openFromBackup } from '../../../cluster/keys/backup-keys.ts';
 import { refusal } from '../claims.ts';
+import type { UploadedFile } from '../methods.ts';
 import { backupPaths } from '../paths.ts';
 import {
   backupsIn,
@@ -26,20 +26,6 @@ import type { BackupContext } from '../site.ts';
 import { temporaryIn } from '../temporary.ts';
 import { readSavedNamespace, type SavedNamespace } from './read-saved.ts';
 
-const uploadRoot = z.string().regex(/^upload\/[\w-]+$/);
-
-export const fileSchema = z.object({
-  /** The upload that has the state as `state/DIGEST`. */
-  stateRoot: uploadRoot,
-  volumesRoot: uploadRoot.optional(),
-  digest: z.string().regex(/^[0-9a-f]{64}$/),
-  clusterName: z.string().max(256),
-  apiKeys: z.base64().nullable(),
-  operatorKeys: z.object({ apiKeys: z.base64(), password: z.string() }).optional(),
-  madeAt: z.string(),
-  manifest: manifestSchema.nullable(),
-});
-
 export interface Saved extends SavedNamespace {
   /** Missing for a file. */
   readonly id?: string;
@@ -54,7 +40,7 @@ export interface Saved extends SavedNamespace {
 export async function openSavedFile(
   site: BackupContext,
   namespace: string,
-  file: z.infer<typeof fileSchema>,
+  file: UploadedFile,
 ): Promise<Saved> {
   const { stateRoot, volumesRoot = '', digest, madeAt, manifest } = file;
   const state = path.join(backupPaths(site.config()).uploads, path.basename(stateRoot), 'state', digest);
@@ -67,7 +53,7 @@ export async function openSavedFile(
 /** Only the core thread has the keys of the enrolment secret. */
 async function openKeys(
   { config }: BackupContext,
-  { apiKeys, clusterName: from, operatorKeys }: z.infer<typeof fileSchema>,
+  { apiKeys, clusterName: from, operatorKeys }: UploadedFile,
 ): Promise<ApiKeys | null> {
   if (operatorKeys) return openFromBackup(operatorKeys.apiKeys, operatorKeys.password);
   const password = randomUUID();

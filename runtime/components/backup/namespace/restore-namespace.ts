@@ -1,10 +1,8 @@
 /** Answers `trivet restore --namespace`: first with the plan, and then by carrying it out. */
 
-import * as z from 'zod';
-import { checkParams } from '../../../admin/check-params.ts';
-import type { AdminResult } from '../../../admin/methods.ts';
+import type { AdminResult, ValidParams } from '../../../admin/methods.ts';
 import { protocol } from '../../../base/protocol.ts';
-import { claimKey, objectName } from '../../../cluster/backup/manifest.ts';
+import { claimKey } from '../../../cluster/backup/manifest.ts';
 import { type PlanItem, planRunningReleases, withoutConsent } from '../../../cluster/backup/restore-plan.ts';
 import { isSet } from '../../../kubernetes/api/objects/read-path.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
@@ -12,13 +10,12 @@ import { readAppliedReleases } from '../../manifests/trial/applied-releases.ts';
 import { refusal } from '../claims.ts';
 import type { Caller } from '../replace/replace-volumes.ts';
 import { describeFate, findTarget } from '../restore/find-target.ts';
-import { namedRepository } from '../restore/plan-facts.ts';
 import type { ClaimRestore } from '../restore/restore-claim.ts';
 import { type BackupContext, requireQuorum } from '../site.ts';
 import { carryOut, type NamespaceRestore } from './carry-out.ts';
 import { describeClaim, describeObjects, findRival } from './describe-plan.ts';
 import { observeNamespace } from './observe.ts';
-import { fileSchema, openSavedFile, openSavedInRepository, type Saved } from './open-saved.ts';
+import { openSavedFile, openSavedInRepository, type Saved } from './open-saved.ts';
 import { describeOutdatedPods, findOutdatedPods } from './outdated-pods.ts';
 import { isAboutAccess } from './plan-access.ts';
 import { type ClaimStep, planClaims, volumeNameOf } from './plan-claims.ts';
@@ -26,27 +23,13 @@ import { planObjects } from './plan-objects.ts';
 import { type Progress, readProgress } from './progress.ts';
 import { kindOf, objectKey } from './saved-objects.ts';
 
-const paramsSchema = z.object({
-  namespace: objectName,
-  source: z.union([
-    z.object({ file: fileSchema }),
-    z.object({ repository: namedRepository, id: z.string() }),
-  ]),
-  confirm: z.string(),
-  withoutVolumes: z.boolean(),
-  withoutSecrets: z.boolean(),
-  withAccess: z.boolean().default(false),
-  eraseFirst: z.boolean().default(false),
-  isPlan: z.boolean(),
-});
-type Params = z.infer<typeof paramsSchema>;
+type Params = ValidParams<'restore.namespace'>;
 
 export async function restoreNamespace(
   site: BackupContext,
-  unchecked: unknown,
+  params: Params,
   call: Caller,
 ): Promise<AdminResult<'restore.namespace'>> {
-  const params = checkParams(paramsSchema, unchecked);
   requireQuorum(site);
   if (params.namespace === 'kube-system')
     throw refusal(

@@ -1,9 +1,8 @@
 /** Reads and checks what the plan of a replacement needs. It changes nothing. */
 
-import * as z from 'zod';
 import { randomBytes } from '../../../base/host/random.ts';
 import type { SavedVolume } from '../../../cluster/backup/manifest.ts';
-import { megabytes, objectName } from '../../../cluster/backup/manifest.ts';
+import { megabytes } from '../../../cluster/backup/manifest.ts';
 import type { Destination } from '../../../cluster/backup/methods.ts';
 import { type Repository, repositorySchema } from '../../../cluster/backup/repository.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
@@ -29,10 +28,6 @@ import type { Room } from './plan-room.ts';
 import { planItem, take } from './plan-room.ts';
 import type { BoundClaim } from './plan-switch.ts';
 import type { Item } from './replacement.ts';
-
-export const destinationSchema = z
-  .object({ storageClass: objectName, node: objectName, disk: objectName })
-  .partial();
 
 export async function requireReadyNode({ client }: BackupContext, name: string): Promise<ApiObject> {
   const node = await client.find(refIn(resources.nodes, { name }));

@@ -1,31 +1,21 @@
 /** Checks whether `trivet restore --claim` can restore into a claim now. It changes nothing. */
 
-import * as z from 'zod';
 import type { SavedVolume, SourceFacts } from '../../../cluster/backup/manifest.ts';
-import { claimKey, describeSource, objectName } from '../../../cluster/backup/manifest.ts';
+import { claimKey, describeSource } from '../../../cluster/backup/manifest.ts';
 import type { Destination } from '../../../cluster/backup/methods.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
 import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import { usableCopies } from '../../storage/arbiter.ts';
 import { claimRefOf, findVolumeOf, refusal, requireRestartable } from '../claims.ts';
+import type { ClaimChoices } from '../methods.ts';
 import type { BoundClaim } from '../replace/plan-switch.ts';
 import type { Item } from '../replace/replacement.ts';
 import { requireSettledMembers } from '../replace/settled-members.ts';
-import { destinationSchema, prepareRestore, requireClass, requireReadyNode } from '../replace/survey.ts';
+import { prepareRestore, requireClass, requireReadyNode } from '../replace/survey.ts';
 import type { BackupContext } from '../site.ts';
 import { requireQuorum } from '../site.ts';
 import { isManaged, isRetained, nodeOf } from '../volumes/plan-volumes.ts';
-
-export const claimChoices = destinationSchema.extend({
-  as: z
-    .string()
-    .transform((key) => key.split('/'))
-    .pipe(z.tuple([objectName, objectName])),
-  confirm: z.string(),
-  /** Allows erasing the present files if they cannot be kept. */
-  eraseFirst: z.boolean().optional(),
-});
 
 export interface Target {
   readonly namespace: string;
@@ -41,7 +31,7 @@ export interface Target {
 
 export async function findTarget(
   site: BackupContext,
-  { as: [namespace, name], confirm, eraseFirst, ...destination }: z.infer<typeof claimChoices>,
+  { as: [namespace, name], confirm, eraseFirst, ...destination }: ClaimChoices,
   facts: SourceFacts,
   source: SavedVolume,
 ): Promise<Target> {

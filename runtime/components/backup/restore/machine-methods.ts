@@ -1,12 +1,11 @@
 /** The requests of `trivet restore` that need no cluster, so that a blank machine answers them. */
 
 import path from 'node:path';
-import * as z from 'zod';
-import { checkParams } from '../../../admin/check-params.ts';
 import { askAgent, connectAdmin } from '../../../admin/client.ts';
-import type { AdminHandlers } from '../../../admin/server.ts';
+import type { Served, ValidParams } from '../../../admin/methods.ts';
 import { openBackup } from '../../../cluster/backup/backup-file.ts';
-import { fileRequestSchema, repositorySchema } from '../../../cluster/backup/repository.ts';
+import { blankMethods } from '../../../cluster/backup/methods.ts';
+import { fileRequestSchema } from '../../../cluster/backup/repository.ts';
 import { sendState } from '../../../cluster/backup/transfer-state.ts';
 import type { Config } from '../../../config/schema.ts';
 import { readOfferedRelease } from '../../manifests/trial/applied-releases.ts';
@@ -25,17 +24,7 @@ import { answerLocally, openUpload, removeUploads } from '../stores/local-stores
 import { temporaryIn } from '../temporary.ts';
 import { awaitDisk } from './await-disk.ts';
 
-const ofRepository = z.object({ repository: repositorySchema });
-const siteParams = ofRepository.extend({
-  id: z.string(),
-  confirm: z.string(),
-  replace: z.boolean(),
-  withoutVolumes: z.boolean(),
-});
-const factsParams = ofRepository.partial().extend({ id: z.string() });
-const uploadParams = z.object({ root: z.string().regex(/^upload\/[\w-]+$/), request: fileRequestSchema });
-
-export function machineMethods(config: Config): AdminHandlers {
+export function machineMethods(config: Config): Served {
   const machine: Machine = {
     config: () => config,
     filesAt: (_node, root, signal) => async (request) => {
@@ -43,33 +32,27 @@ export function machineMethods(config: Config): AdminHandlers {
       return await answerLocally(config, root, fileRequestSchema.parse(request));
     },
   };
-  return {
-    'restore.keys': (params, { signal }) =>
-      readOperatorCopies(machine, checkParams(ofRepository, params).repository, signal),
-    'restore.list': async (params, { signal }) => {
-      await using session = await openSession(machine, checkParams(ofRepository, params).repository, signal);
+  return blankMethods.serve({
+    'restore.keys': ({ repository }, { signal }) => readOperatorCopies(machine, repository, signal),
+    'restore.list': async ({ repository }, { signal }) => {
+      await using session = await openSession(machine, repository, signal);
       return backupsIn(await listSnapshots(session));
     },
-    'restore.siteFacts': async (params, { signal }) => {
-      const { repository, id } = checkParams(factsParams, params);
+    'restore.siteFacts': async ({ repository, id }, { signal }) => {
       const offered = readOfferedRelease();
       if (repository === undefined) return { offered };
       await using session = await openSession(machine, repository, signal);
       return { offered, saved: await chooseForSite(session, id) };
     },
-    'restore.site': (params, { signal }) => restoreSite(machine, checkParams(siteParams, params), signal),
-    'restore.openUpload': async (params, { signal }) => {
-      const { sizeBytes } = checkParams(z.object({ sizeBytes: z.int().min(0) }), params);
+    'restore.site': (params, { signal }) => restoreSite(machine, params, signal),
+    'restore.openUpload': async ({ sizeBytes }, { signal }) => {
       // On a blank machine, nothing else removes an upload that was cut off.
       if ((await askAgent(config.admin.socket, 'status')).clusterId === null)
         await removeUploads(config, async () => []);
       return { root: openUpload(config, sizeBytes, signal) };
     },
-    'restore.upload': (params) => {
-      const { root, request } = checkParams(uploadParams, params);
-      return answerLocally(config, root, request);
-    },
-  };
+    'restore.upload': ({ root, request }) => answerLocally(config, root, request),
+  });
 }
 
 async function chooseForSite(session: Session, id: string) {
@@ -77,7 +60,7 @@ async function chooseForSite(session: Session, id: string) {
   return { backup, manifest: await readManifest(session, backup) };
 }
 
-async function restoreSite(machine: Machine, params: z.infer<typeof siteParams>, signal: AbortSignal) {
+async function restoreSite(machine: Machine, params: ValidParams<'restore.site'>, signal: AbortSignal) {
   const { repository, confirm, replace } = params;
   await using stack = new AsyncDisposableStack();
   const session = stack.use(await openSession(machine, repository, signal));

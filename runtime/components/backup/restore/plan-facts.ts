@@ -1,9 +1,6 @@
 /** Collects the facts from which `trivet restore --claim` makes its plan. It changes nothing. */
-import * as z from 'zod';
-import { checkParams } from '../../../admin/check-params.ts';
-import type { AdminResult } from '../../../admin/methods.ts';
-import { objectName } from '../../../cluster/backup/manifest.ts';
-import { type Repository, repositorySchema } from '../../../cluster/backup/repository.ts';
+import type { AdminResult, ValidParams } from '../../../admin/methods.ts';
+import type { Repository } from '../../../cluster/backup/repository.ts';
 import { readAppliedReleases } from '../../manifests/trial/applied-releases.ts';
 import { readRepository } from '../addon/own-objects.ts';
 import { claimRefOf } from '../claims.ts';
@@ -12,22 +9,11 @@ import { openSession } from '../restic/session.ts';
 import { type BackupContext, requireQuorum } from '../site.ts';
 import { readWritingImages } from '../volumes/writing-images.ts';
 
-/** `addon` stands for the repository of the addon `backup`. */
-export const namedRepository = z.union([z.literal('addon'), repositorySchema]);
-
-const paramsSchema = z.object({
-  claim: z.string(),
-  target: z.object({ namespace: objectName, name: objectName }),
-  id: z.string(),
-  repository: namedRepository.optional(),
-});
-
 export async function readClaimFacts(
   site: BackupContext,
-  params: unknown,
+  { claim, target, id, repository }: ValidParams<'restore.claimFacts'>,
   signal: AbortSignal,
 ): Promise<AdminResult<'restore.claimFacts'>> {
-  const { claim, target, id, repository } = checkParams(paramsSchema, params);
   requireQuorum(site);
   const facts = {
     running: await readAppliedReleases(site.client),
@@ -45,10 +31,7 @@ export async function readClaimFacts(
 }
 
 /** Returns the repository with an address that every node can use. */
-export async function reachRepository(
-  site: BackupContext,
-  named: z.infer<typeof namedRepository>,
-): Promise<Repository> {
+export async function reachRepository(site: BackupContext, named: Repository | 'addon'): Promise<Repository> {
   if (named === 'addon') return (await readRepository(site)).repository;
   // A disk without a node is one of this machine.
   return { ...named, address: named.address.replace(/^(?=:)/, site.credentials().nodeId) };

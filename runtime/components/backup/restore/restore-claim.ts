@@ -4,8 +4,7 @@
  * claim gets an order.
  */
 
-import * as z from 'zod';
-import { checkParams } from '../../../admin/check-params.ts';
+import type { ValidParams } from '../../../admin/methods.ts';
 import { AdminRefusal } from '../../../admin/server.ts';
 import { pause } from '../../../base/clock.ts';
 import { randomUUID } from '../../../base/host/random.ts';
@@ -34,7 +33,7 @@ import type { BackupContext } from '../site.ts';
 import { isRetained } from '../volumes/plan-volumes.ts';
 import { readSavedVolume } from './fill-volume.ts';
 import type { Target } from './find-target.ts';
-import { claimChoices, findTarget } from './find-target.ts';
+import { findTarget } from './find-target.ts';
 import { accessObject, describeOrder, orderObject, readOrders } from './orders.ts';
 import { placeIfUnused } from './place-claim.ts';
 import { unboundClaim } from './plan-site.ts';
@@ -54,13 +53,9 @@ export const bindingSeconds = 60;
 export async function restoreFromRepository(
   site: BackupContext,
   repository: Repository,
-  params: unknown,
+  { id, claim, ...choices }: ValidParams<'backups.restoreClaim'>,
   call: Caller,
 ): Promise<RestoredClaim> {
-  const { id, claim, ...choices } = checkParams(
-    claimChoices.extend({ id: z.string(), claim: z.string() }),
-    params,
-  );
   await using session = await openSession(site, repository, call.signal);
   const { backup, source } = await findSavedClaim(session, {
     id,

@@ -1,7 +1,6 @@
 /** Answers `trivet volumes revert`. The claims get copies of their snapshots, so the snapshots stay. */
 
-import * as z from 'zod';
-import { checkParams } from '../../../admin/check-params.ts';
+import type { ValidParams } from '../../../admin/methods.ts';
 import { keyOf, resources } from '../../../kubernetes/client/object-ref.ts';
 import {
   cloneSourceOf,
@@ -13,15 +12,15 @@ import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-cla
 import { isConfirmed } from '../../volumes/disks/requests.ts';
 import { refusal, requireRestartable } from '../claims.ts';
 import { type Caller, replaceVolumes } from '../replace/replace-volumes.ts';
-import { claimChoices } from '../restore/find-target.ts';
 import { type BackupContext, requireQuorum } from '../site.ts';
 import { isManaged, nodeOf } from '../volumes/plan-volumes.ts';
 import { type CopyWish, planCopies, requireBound } from './plan-copies.ts';
 
-const paramsSchema = z.object({ snapshot: claimChoices.shape.as, confirm: z.string() });
-
-export async function revertCommand(site: BackupContext, params: unknown, caller: Caller) {
-  const { snapshot, confirm } = checkParams(paramsSchema, params);
+export async function revertCommand(
+  site: BackupContext,
+  { snapshot, confirm }: ValidParams<'volumes.revert'>,
+  caller: Caller,
+) {
   requireQuorum(site);
   const { claim: named } = await requireBound(site, snapshot.join('/'));
   const time = snapshotTimeOf(named);

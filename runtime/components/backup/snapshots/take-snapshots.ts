@@ -1,7 +1,6 @@
 /** Makes snapshots of claims, for `trivet volumes snapshot` or before a release. */
 
-import * as z from 'zod';
-import { checkParams } from '../../../admin/check-params.ts';
+import type { ValidParams } from '../../../admin/methods.ts';
 import { timeOf } from '../../../base/clock.ts';
 import { randomBytes } from '../../../base/host/random.ts';
 import { messageOf } from '../../../base/message-of.ts';
@@ -22,7 +21,6 @@ import { replacementAnnotation } from '../../../kubernetes/controllers/volumes/r
 import { claimRefOf, findVolumeOf, refusal, usersOf } from '../claims.ts';
 import type { BoundClaim } from '../replace/plan-switch.ts';
 import { type Caller, runReplacement } from '../replace/replace-volumes.ts';
-import { claimChoices } from '../restore/find-target.ts';
 import { type BackupContext, requireQuorum } from '../site.ts';
 import { isManaged } from '../volumes/plan-volumes.ts';
 import { planCopies, requireBound } from './plan-copies.ts';
@@ -38,18 +36,14 @@ export interface SnapshotOrder {
   readonly isHandover?: boolean;
 }
 
-const paramsSchema = z.object({
-  claim: claimChoices.shape.as,
-  name: z
-    .string()
-    .regex(/^[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?$/, 'must have at most 40 small letters, digits and dashes')
-    .optional(),
-});
 /** A claim's name has at most 253 characters, with the suffix. */
 const maxSourceCharacters = 212;
 
-export async function snapshotCommand(site: BackupContext, params: unknown, caller: Caller) {
-  const { claim, name } = checkParams(paramsSchema, params);
+export async function snapshotCommand(
+  site: BackupContext,
+  { claim, name }: ValidParams<'volumes.snapshot'>,
+  caller: Caller,
+) {
   requireQuorum(site);
   const first = await requireBound(site, claim.join('/'));
   if (snapshotSetOf(first.claim) !== '')

@@ -1,8 +1,5 @@
 /** Answers the node that shares system images, and the installer of this machine's updates. */
 
-import * as z from 'zod';
-import { checkParams } from '../../../admin/check-params.ts';
-import type { AdminHandlers } from '../../../admin/server.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { within } from '../../../base/within.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
@@ -16,7 +13,6 @@ import { sharingCalls } from './calls.ts';
 import type { SystemImages } from './system-images.ts';
 import { copiedNames, readWanted, wantingLists } from './wanted-images.ts';
 
-const stepSchema = z.object({ step: z.enum(['overwrite', 'restart']) });
 const apiMilliseconds = 20_000;
 /** Unpacked programs are about this many times as large as their copy. */
 const expansion = 3;
@@ -40,10 +36,6 @@ export function systemCalls(system: SystemImages): Readonly<Record<string, NodeC
     },
     'images.pack': ({ name, id }) => system.keep(name, id),
   });
-}
-
-export function systemMethods(system: SystemImages): AdminHandlers {
-  return { 'images.keepBefore': (params) => keepBefore(system, checkParams(stepSchema, params).step) };
 }
 
 /** Returns full sentences about each failure. */

@@ -29,6 +29,7 @@ import { trialRef, type Verdict, verdictsIn } from '../trial/verdicts.ts';
 import { rulesOf } from './releases.ts';
 import { SimulatedPods } from './simulated-pods.ts';
 import { noSnapshots, testSite } from './test-site.ts';
+import { methods } from '../methods.ts';
 
 export const shortRules = { trialSeconds: 40, stableSeconds: 6 };
 
@@ -144,7 +145,7 @@ export async function simulateSite(t: Test, first: readonly ApiObject[], changes
     ask: (action: string, force = false, confirm = 'shop') =>
       answerAboutReleases(
         client,
-        { action, force, confirm },
+        methods.parse('update.release', { action, force, confirm }),
         {
           clock,
           signal: ending.signal,

@@ -1,7 +1,6 @@
 /** Answers `trivet update rollback`, `accept` and `retry`, on any node. The leader carries them out. */
 
-import * as z from 'zod';
-import { checkParams } from '../../../admin/check-params.ts';
+import type { ValidParams } from '../../../admin/methods.ts';
 import { AdminRefusal } from '../../../admin/server.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { randomUUID } from '../../../base/host/random.ts';
@@ -20,15 +19,6 @@ import { explainUnreadable, trialStateIn } from './stored-trial.ts';
 import type { TrialSite } from './trial-site.ts';
 import { requestIn, sendRequest, type TrialRequest, trialRef, type Verdict } from './verdicts.ts';
 
-const paramsSchema = z.object({
-  action: z.enum(['status', 'rollback', 'plan --with-data', 'rollback --with-data', 'accept', 'retry']),
-  /** `image`, `fleet`, or the name of a source. Default: the only list that the site has. */
-  list: z.string().max(100).optional(),
-  force: z.boolean().optional(),
-  /** The cluster's name, for `--with-data`. */
-  confirm: z.string().max(300).optional(),
-});
-
 export interface ListReleases {
   readonly list: string;
   /** The origin of the release whose objects are applied. */
@@ -38,16 +28,10 @@ export interface ListReleases {
   readonly verdicts: readonly Verdict[];
 }
 
-interface ReleaseAnswer {
+export interface ReleaseAnswer {
   readonly lists: readonly ListReleases[];
   /** The release that a request is about. */
   readonly origin?: string;
-}
-
-declare module '../../../admin/methods.ts' {
-  interface AdminMethods {
-    'update.release': { params: z.input<typeof paramsSchema>; result: ReleaseAnswer };
-  }
 }
 
 interface NamedList {
@@ -66,10 +50,9 @@ export interface RequestSite extends Pick<TrialSite, 'snapshots'> {
 /** Rejects with `AdminRefusal`. */
 export async function answerAboutReleases(
   client: ApiClient,
-  params: unknown,
+  { action: asked, list, force = false, confirm }: ValidParams<'update.release'>,
   site: RequestSite,
 ): Promise<ReleaseAnswer> {
-  const { action: asked, list, force = false, confirm } = checkParams(paramsSchema, params);
   const action = asked === 'plan --with-data' ? 'rollback --with-data' : asked;
   const all = await readLists(client, list).catch(unavailable);
   if (action === 'status') return { lists: all.map(describe) };
@@ -152,7 +135,7 @@ function choose(all: readonly NamedList[], name: string | undefined, action: str
 
 function planRequest(
   state: TrialState,
-  action: Exclude<z.infer<typeof paramsSchema>['action'], 'status' | 'plan --with-data'>,
+  action: Exclude<ValidParams<'update.release'>['action'], 'status' | 'plan --with-data'>,
   force: boolean,
 ): Omit<TrialRequest, 'id'> {
   const refuse = (text: string) => new AdminRefusal('invalid', text);

@@ -6,8 +6,8 @@ import { askAgent } from '../../../admin/client.ts';
 import { type Problem, problemOf } from '../../../base/problems/problem.ts';
 import { repeat } from '../../../base/repeat.ts';
 import { awaitsClass, choiceAnnotation } from '../../../kubernetes/api/objects/class-marks.ts';
-import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ObjectLike } from '../../../kubernetes/api/objects/object-bytes.ts';
+import type { PersistentVolumeClaim } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { keyOf, resources } from '../../../kubernetes/client/object-ref.ts';
@@ -56,10 +56,10 @@ function lead({ config, members }: ComponentContext, term: ControllerContext, cl
   );
 }
 
-export function problemsOf(claim: ApiObject): readonly Problem[] {
-  const isMarked = stringAt(claim, 'metadata', 'annotations', choiceAnnotation) === 'no-room';
-  if (!isMarked || stringAt(claim, 'spec', 'storageClassName') !== 'local') return [];
-  const [key, size] = [keyOf(claim), stringAt(claim, 'spec', 'resources', 'requests', 'storage')];
+export function problemsOf(claim: ObjectLike<PersistentVolumeClaim>): readonly Problem[] {
+  const isMarked = claim.metadata.annotations?.[choiceAnnotation] === 'no-room';
+  if (!isMarked || claim.spec?.storageClassName !== 'local') return [];
+  const [key, size] = [keyOf(claim), claim.spec.resources?.requests?.storage];
   return [
     problemOf('VolumeNotReplicated', `PersistentVolumeClaim ${key}`, {
       title: `The data of the PVC ${key} is not highly available, because no two machines offered room for ${size}.`,

@@ -1,7 +1,7 @@
 /** The calls by which nodes ask each other about the volumes on their disks. */
 import * as z from 'zod';
 import { factsSchema } from '../../../kubernetes/node/volumes/volume-labels.ts';
-import { CallTable, noParams, noResult } from '../../runner/call-table.ts';
+import { CallTable, noResult } from '../../runner/call-table.ts';
 
 const storedVolumeSchema = z.object({
   id: z.string(),
@@ -23,11 +23,11 @@ const storedVolumeSchema = z.object({
 export type StoredVolume = z.infer<typeof storedVolumeSchema>;
 
 export const diskCalls = new CallTable({
-  'volumes.look': { params: noParams, result: z.object({ isLocked: z.boolean() }) },
+  'volumes.look': { result: z.object({ isLocked: z.boolean() }) },
   'volumes.has': { params: z.object({ name: z.string(), copy: z.number().nullable() }), result: z.boolean() },
-  'volumes.stored': { params: noParams, result: z.array(storedVolumeSchema).readonly() },
+  'volumes.stored': { result: z.array(storedVolumeSchema).readonly() },
   'volumes.revive': { params: z.object({ id: z.string() }), result: factsSchema },
   'volumes.erase': { params: z.object({ ids: z.array(z.string()), record: z.string() }), result: noResult },
 });
 
-export const offerCalls = new CallTable({ 'volumes.mayOffer': { params: noParams, result: z.boolean() } });
+export const offerCalls = new CallTable({ 'volumes.mayOffer': { result: z.boolean() } });

@@ -1,6 +1,6 @@
 /** Answers an operator's requests about the disks of Trivet that this machine has, but does not use. */
-import * as z from 'zod';
-import { checkParams } from '../../../admin/check-params.ts';
+
+import type { ValidParams } from '../../../admin/methods.ts';
 import { AdminRefusal } from '../../../admin/server.ts';
 import { statSync } from '../../../base/host/files.ts';
 import { addOrder, readUnusedDisks, type UnusedDisk } from '../../../machine/disks/disk-orders.ts';
@@ -9,24 +9,14 @@ import type { Acceptance } from '../../storage/accept.ts';
 import type { DiskNode } from './disk-node.ts';
 import { isConfirmed } from './requests.ts';
 
-const eraseSchema = z.object({ uuid: z.string(), confirm: z.string().nullable() });
-/** The audit log would show a parameter named `key`. */
-const unlockSchema = z.object({ uuid: z.string(), recoveryKey: z.string().min(1).max(200) });
-
-declare module '../../../admin/methods.ts' {
-  interface AdminMethods {
-    'disks.unused': { params: Empty; result: { readonly disks: readonly UnusedDisk[] } };
-    'disks.erase': { params: z.infer<typeof eraseSchema>; result: Acceptance };
-    'disks.unlock': { params: z.infer<typeof unlockSchema>; result: Acceptance };
-  }
-}
-
 export function listUnused(): { readonly disks: readonly UnusedDisk[] } {
   return { disks: readUnusedDisks(diskPaths) };
 }
 
-export function orderErasure({ name, clusterName }: DiskNode, params: unknown): Acceptance {
-  const { uuid, confirm } = checkParams(eraseSchema, params);
+export function orderErasure(
+  { name, clusterName }: DiskNode,
+  { uuid, confirm }: ValidParams<'disks.erase'>,
+): Acceptance {
   const { description } = requireUnused(name, uuid);
   const isDone = isConfirmed(clusterName, confirm);
   if (isDone) addOrder(diskPaths, { kind: 'erase', uuid });
@@ -36,8 +26,10 @@ export function orderErasure({ name, clusterName }: DiskNode, params: unknown): 
   return { isDone, cluster: clusterName, sentences: [sentence] };
 }
 
-export function orderUnlocking({ name, clusterName }: DiskNode, params: unknown): Acceptance {
-  const { uuid, recoveryKey: key } = checkParams(unlockSchema, params);
+export function orderUnlocking(
+  { name, clusterName }: DiskNode,
+  { uuid, recoveryKey: key }: ValidParams<'disks.unlock'>,
+): Acceptance {
   const { description } = requireUnused(name, uuid);
   // `existsSync` asks for access to the device, which the agent's `DevicePolicy` denies.
   if (!statSync(diskPaths.encryptedData, { throwIfNoEntry: false }))

@@ -26,7 +26,7 @@ t.test('a deleted claim starts empty, and an operator brings its data back', asy
   t.equal(await site.use('a', 'new'), 'new');
   const [item] = (await listStored(node)).stored;
   t.has(item, { claim: 'a/data', trash: { minutesLeft: 7 * 24 * 60 + 10 } });
-  const request = { id: item?.id, claim: null, confirm: null };
+  const request = { id: item!.id, claim: null, confirm: null };
   t.has(await bringBack(node, request), { isDone: false });
   t.has(await erase(node, request, 'ada'), { isDone: false });
   await t.rejects(erase(node, { ...request, confirm: 'other' }, 'ada'), /named shop/);
@@ -36,8 +36,8 @@ t.test('a deleted claim starts empty, and an operator brings its data back', asy
   );
   const { sentences } = await finish(bringBack(node, { ...request, confirm: 'shop' }));
   t.equal(await site.use('a', 'x'), 'old,x');
-  await t.rejects(erase(node, { id: item?.volume, confirm: 'shop' }, 'ada'), /belongs to the PVC a.data/);
-  const [id] = /pvc-\S+/.exec(sentences.join()) ?? [];
+  await t.rejects(erase(node, { id: item!.volume, confirm: 'shop' }, 'ada'), /belongs to the PVC a.data/);
+  const [id = ''] = /pvc-\S+/.exec(sentences.join()) ?? [];
   await finish(bringBack(node, { id, claim: { namespace: 'b', name: 'data' }, confirm: null }));
   t.equal(await site.use('b', 'x'), 'new,x', 'the displaced volume has stayed');
 });
@@ -131,7 +131,7 @@ t.test('replicated copies follow their disks, also into a new cluster', async (t
   t.has(recordOf(volume), { origin: '', phase: 'formatted', copies: [{ node: 'y' }, { node: 'x' }] });
   t.strictSame(factsOf(volume).claim, spec.claimRef);
   await heir.client.remove(ref).then(heir.look);
-  const id = (await listStored(node)).stored[1]?.id;
+  const id = (await listStored(node)).stored[1]!.id;
   await finish(bringBack(node, { id, claim: null, confirm: null }));
   const [revived] = (await heir.client.list(allVolumes)).items;
   t.strictSame(

@@ -1,6 +1,6 @@
 /** Answers an operator's requests about volumes without a claim, on whichever nodes have them. */
-import * as z from 'zod';
-import { checkParams } from '../../../admin/check-params.ts';
+
+import type { ValidParams } from '../../../admin/methods.ts';
 import { AdminRefusal } from '../../../admin/server.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { within } from '../../../base/within.ts';
@@ -12,25 +12,13 @@ import { claimOf } from '../../../kubernetes/controllers/volumes/find-volume.ts'
 import { isLocalVolume, isLost } from '../../../kubernetes/controllers/volumes/local-state.ts';
 import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import { replacementIdOf, restoreIdOf } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
-import { factsOf, factsSchema } from '../../../kubernetes/node/volumes/volume-labels.ts';
+import { factsOf } from '../../../kubernetes/node/volumes/volume-labels.ts';
 import type { Acceptance } from '../../storage/accept.ts';
 import type { StoredVolume } from './calls.ts';
 import { allVolumes, type DiskNode } from './disk-node.ts';
 import { claimTitle } from './entries.ts';
 import { giveToClaim } from './give-to-claim.ts';
 import { withSpec } from './volume-objects.ts';
-
-/** `id` is that of a stored volume, or the name of a PersistentVolume without a claim. */
-const eraseSchema = z.object({ id: factsSchema.shape.name, confirm: z.string().nullable() });
-const bringBackSchema = eraseSchema.extend({ claim: factsSchema.shape.claim });
-
-declare module '../../../admin/methods.ts' {
-  interface AdminMethods {
-    'volumes.stored': { params: Empty; result: StoredAnswer };
-    'volumes.bringBack': { params: z.infer<typeof bringBackSchema>; result: Acceptance };
-    'volumes.erase': { params: z.infer<typeof eraseSchema>; result: Acceptance };
-  }
-}
 
 export interface StoredAnswer {
   readonly stored: readonly StoredVolume[];
@@ -51,9 +39,11 @@ export async function listStored({ members, call }: DiskNode): Promise<StoredAns
   return { stored: (await Promise.all(lists)).flat(), warnings };
 }
 
-export async function bringBack(node: DiskNode, params: unknown): Promise<Acceptance> {
+export async function bringBack(
+  node: DiskNode,
+  { id, claim: named, confirm }: ValidParams<'volumes.bringBack'>,
+): Promise<Acceptance> {
   const { client, clusterName: cluster } = node;
-  const { id, claim: named, confirm } = checkParams(bringBackSchema, params);
   const mayReplace = isConfirmed(cluster, confirm);
   const source = await findSource(node, id);
   const before = 'metadata' in source ? claimTitle(factsOf(source).claim) : source.claim;
@@ -82,9 +72,12 @@ export async function bringBack(node: DiskNode, params: unknown): Promise<Accept
 }
 
 /** The id `trash` stands for the trash of all nodes. */
-export async function erase(node: DiskNode, params: unknown, operator: string): Promise<Acceptance> {
+export async function erase(
+  node: DiskNode,
+  { id, confirm }: ValidParams<'volumes.erase'>,
+  operator: string,
+): Promise<Acceptance> {
   const { clusterName: cluster } = node;
-  const { id, confirm } = checkParams(eraseSchema, params);
   const isDone = isConfirmed(cluster, confirm);
   const source = id === 'trash' ? null : await findSource(node, id);
   if (source !== null && 'metadata' in source) return await deleteVolume(node, source, isDone);

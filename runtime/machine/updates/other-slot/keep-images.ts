@@ -5,13 +5,6 @@ import { messageOf } from '../../../base/message-of.ts';
 
 export type UpdateStep = 'overwrite' | 'restart';
 
-declare module '../../../admin/methods.ts' {
-  interface AdminMethods {
-    /** Returns full sentences about each image that could not be copied. */
-    'images.keepBefore': { params: { step: UpdateStep }; result: readonly string[] };
-  }
-}
-
 /** Never rejects, because the update may be the repair of a full disk or of a failing agent. */
 export async function keepImagesBefore(
   step: UpdateStep,
