@@ -1,7 +1,6 @@
 /** The administration methods about this machine and its API. The main thread answers them. */
 import * as z from 'zod';
 import type { AddonsAnswer } from '../admin/addons.ts';
-import type { Row } from '../admin/methods.ts';
 import { MethodTable, typed } from '../admin/methods.ts';
 import type {
   JoinAnswer,
@@ -11,9 +10,6 @@ import type {
   ServiceState,
   SystemStatus,
 } from '../admin/protocol.ts';
-import { blankMethods, upkeepMethods } from '../cluster/backup/methods.ts';
-import { clusterMethods } from '../cluster/methods.ts';
-import { findOwners } from '../components/runner/components.ts';
 import { addonNames } from '../config/addons/list.ts';
 import type { ConfigReport } from '../config/explain.ts';
 import { addressSchema, tokenSchema } from '../config/schema.ts';
@@ -107,21 +103,6 @@ export const agentMethods = new MethodTable({
 
 declare module '../admin/methods.ts' {
   interface AdminMethods extends MethodsOf<typeof agentMethods> {}
-}
-
-/** Returns undefined for the methods of components. */
-export function findOwnRow(method: string): Row | undefined {
-  return (
-    clusterMethods.row(method) ??
-    agentMethods.row(method) ??
-    upkeepMethods.row(method) ??
-    blankMethods.row(method)
-  );
-}
-
-/** An unknown method has the defaults of a row. */
-export async function findRow(method: string): Promise<Row> {
-  return findOwnRow(method) ?? (await findOwners(method))[0]?.row ?? {};
 }
 
 /** Users see these messages, so the entries are counted from 1. */

@@ -4,7 +4,7 @@
  */
 
 import { dispatch } from '../admin/methods.ts';
-import type { ClusterStatus, SettingsAnswer } from '../admin/protocol.ts';
+import type { ClusterStatus } from '../admin/protocol.ts';
 import { type AdminCall, AdminRefusal } from '../admin/server.ts';
 import { clearInterval, setInterval } from '../base/host/time.ts';
 import type { Log } from '../base/logging/log.ts';
@@ -17,10 +17,10 @@ import { realClock } from '../datastore/clock.ts';
 import { startEtcdServer } from '../datastore/etcd/server.ts';
 import { askStore, ServingCondition } from '../datastore/etcd/serving-condition.ts';
 import { type SigningOrder, SigningRefused } from '../kubernetes/controllers/certificates/signer.ts';
+import { findOwnRow } from './administration/find-row.ts';
 import { ApiPort } from './api/port.ts';
 import { CoreClient } from './core/core-client.ts';
 import { openExternalStore } from './core/data-store.ts';
-import { findOwnRow } from './methods.ts';
 import { SiteCheck } from './site-check.ts';
 import type { ServiceManager } from './systemd.ts';
 import { answerWaiting, explainWaiting, waitingStatus } from './waiting.ts';
@@ -63,19 +63,19 @@ export async function startNode(
 ): Promise<Work> {
   const store = await openExternalStore(config);
   const core: CoreClient = new CoreClient(config, store, {
-    onCredentials: (credentials) => void check.passed().then(() => api.use(credentials)),
-    onApiKeys: (keys) => api.takeKeys(keys),
-    onSettings: (live) => {
+    credentials: ({ credentials }) => void check.passed().then(() => api.use(credentials)),
+    apiKeys: ({ keys }) => api.takeKeys(keys),
+    settings: ({ config: live }) => {
       api.takeConfig(live);
       onSettings(live);
     },
-    onRanges: (ranges) => api.takeRanges(ranges),
-    onReady: () => systemd.ready(),
-    onEnrolled,
-    onStatusText: (text) => systemd.status(text),
-    onLog: writeLine,
-    onAskStatus: askStatus,
-    onFatal: (message) => fail(new Error(message)),
+    ranges: ({ ranges }) => api.takeRanges(ranges),
+    ready: () => systemd.ready(),
+    enrolled: () => onEnrolled(),
+    statusText: ({ text }) => systemd.status(text),
+    log: ({ line }) => writeLine(line),
+    askStatus,
+    fatal: ({ message }) => fail(new Error(message)),
   });
   const check = new SiteCheck(config, core.store, log);
   if (!isUnchecked) check.pass();
@@ -85,9 +85,9 @@ export async function startNode(
     probe: () => askStore(core.store),
   });
   const api = new ApiPort(config, core.store, log, {
-    view: async () => (await core.request('status', {})) as ClusterStatus,
+    view: () => core.ask('status', {}),
     status: async () => withoutLogs((await askStatus()) as ClusterStatus),
-    readSettings: async () => (await core.request('settings', { action: 'list' })) as SettingsAnswer,
+    readSettings: () => core.ask('settings', { action: 'list' }),
     signCertificate: (order) => signCertificate(core, order),
     createServingRequest: core.createServingRequest,
     serving,
@@ -102,7 +102,7 @@ export async function startNode(
     answer: async (call) => {
       const { method, emit, signal } = call;
       const row = findOwnRow(method);
-      const ofApi = api.answer(call, row ? [] : await findOwners(method));
+      const ofApi = api.administration.answer(call, row ? [] : await findOwners(method));
       if (ofApi !== null) return await ofApi;
       if (blankMethods.row(method)) {
         const { machineMethods } = await import('../components/backup/restore/machine-methods.ts');
@@ -110,14 +110,10 @@ export async function startNode(
       }
       const params = row?.namesCaller ? { ...call.params, by: call.key } : call.params;
       const answer = await core.request(method, params, { emit, signal });
-      if (method === 'status' && check.refusal !== '')
-        return {
-          ...(answer as ClusterStatus),
-          reason: check.refusal,
-          highAvailability: false,
-          refusal: check.refusal,
-        };
-      return method === 'status' ? await withProblems(answer as ClusterStatus, api) : answer;
+      if (method !== 'status') return answer;
+      const [status, { refusal }] = [answer as ClusterStatus, check];
+      if (refusal !== '') return { ...status, reason: refusal, highAvailability: false, refusal };
+      return status.self.state === 'member' ? await api.problems.addTo(status) : status;
     },
     stop: async () => {
       check.close();
@@ -135,25 +131,11 @@ export async function startNode(
   };
 }
 
-/** Adds the problems of the API and the node agent to a member's status. */
-async function withProblems(status: ClusterStatus, api: ApiPort): Promise<ClusterStatus> {
-  if (status.self.state !== 'member') return status;
-  const failingComponents = api.failingComponents();
-  const addonStates = api.addonStates();
-  return {
-    ...status,
-    ...(failingComponents.length > 0 && { failingComponents }),
-    ...(await api.problems(status)),
-    ...(Object.keys(addonStates).length > 0 && { addonStates }),
-  };
-}
-
 /** Asks the leader to sign a certificate. This works on every node. */
 async function signCertificate(core: CoreClient, order: SigningOrder): Promise<string> {
   const { request, usages, validSeconds } = order;
   try {
-    const answer = await core.request('certificate', { request, usages, validSeconds });
-    return (answer as { readonly certificate: string }).certificate;
+    return (await core.ask('certificate', { request, usages, validSeconds })).certificate;
   } catch (error) {
     const isFinal = error instanceof AdminRefusal && error.code === 'refused';
     throw isFinal ? new SigningRefused(error.message) : error;

@@ -14,7 +14,6 @@ import type { ComponentRunner } from '../../components/runner/component-runner.t
 import { components } from '../../components/runner/components.ts';
 import { RightsGuard } from '../../components/runner/rights.ts';
 import { addonNames, addonSettings } from '../../config/addons/list.ts';
-import { ApiError } from '../../kubernetes/api/status.ts';
 import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
 import { combineReports, type NodeReport } from './combine-reports.ts';
 
@@ -83,9 +82,8 @@ async function askNode({ server }: NodeServices, node: string): Promise<NodeRepo
       clientAs({ server }, masterUser).document(path, 'application/json'),
     );
     return Array.isArray(addons) ? { node, addons } : null;
-  } catch (error) {
-    // Versions without addons lack the page.
-    return error instanceof ApiError && /page not found/.test(error.message) ? { node, addons: [] } : null;
+  } catch {
+    return null;
   }
 }
 

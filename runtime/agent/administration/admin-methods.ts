@@ -2,10 +2,9 @@
 
 import type { AdminResult, Served, ValidParams } from '../../admin/methods.ts';
 import { dispatch } from '../../admin/methods.ts';
-import type { ClusterStatus, Formation, KeyEvent, KeyValue } from '../../admin/protocol.ts';
+import type { KeyEvent, KeyValue } from '../../admin/protocol.ts';
 import type { AdminCall } from '../../admin/server.ts';
 import { AdminRefusal } from '../../admin/server.ts';
-import type { Identity } from '../../cluster/identity.ts';
 import { userKeys } from '../../cluster/members/roster.ts';
 import { clusterMethods } from '../../cluster/methods.ts';
 import {
@@ -14,66 +13,41 @@ import {
   type KeyValue as StoredKeyValue,
 } from '../../datastore/state-machine/model.ts';
 import type { Store } from '../../datastore/store.ts';
-import type { MemberRequests } from '../member/member-requests.ts';
-import type { Upkeep } from '../member/upkeep.ts';
+import type { Core } from '../core/core.ts';
 import { describeNode } from './node-info.ts';
-
-export interface AdminTarget {
-  readonly identity: Identity;
-  status(): Promise<ClusterStatus>;
-  /** null if the node is not a member yet. */
-  store(): Store | null;
-  readonly upkeep: Upkeep;
-  formation(): Formation;
-  /** Throws `AdminRefusal` if the node is not a member. */
-  requests(): MemberRequests;
-  /** Why this machine is not a member, and so has no datastore. */
-  reason(): string;
-}
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
 /** Answers one request. Throws `AdminRefusal`, `RpcError` or `StoreError`. */
-export async function answerAdmin(target: AdminTarget, call: AdminCall): Promise<unknown> {
-  const answer = dispatch(handlersOf(target), call) ?? dispatch(target.upkeep.handlers, call);
+export async function answerAdmin(core: Core, call: AdminCall): Promise<unknown> {
+  const answer = dispatch(handlersOf(core), call) ?? dispatch(core.upkeep.handlers, call);
   if (answer !== null) return answer;
   throw new AdminRefusal('unknownMethod', `This version does not support the request "${call.method}".`);
 }
 
-function handlersOf(target: AdminTarget): Served {
+function handlersOf(core: Core): Served {
   return clusterMethods.serve({
     ping: () => ({}),
-    status: () => target.status(),
-    'node.info': () => describeNode(target.identity),
-    'node.formation': () => target.formation(),
-    'node.remove': (params) => target.requests().remove(params),
-    'node.retire': (params) => target.requests().ask('cluster.retire', params),
-    'members.shutdown': ({ names }) => target.requests().shutDown(names),
-    'nodes.enrolment': (params) => target.requests().ask('cluster.enrolment', params),
-    ca: (params) => target.requests().ask('cluster.authority', params),
-    'api-keys': (params) => target.requests().ask('cluster.apiKeyRotation', params),
-    certificate: (params) => target.requests().ask('cluster.certificate', params),
-    token: (params) => target.requests().ask('cluster.tokens', params),
-    settings: (params) => target.requests().ask('cluster.settings', params),
-    team: (params) => target.requests().ask('cluster.team', params),
-    vouchers: (params) => target.requests().ask('cluster.vouchers', params),
-    'kv.get': (params) => get(requireStore(target), params),
-    'kv.put': (params) => put(requireStore(target), params),
-    'kv.del': (params) => remove(requireStore(target), params),
-    'kv.watch': (params, call) => watch(requireStore(target), params, call),
+    status: () => core.status(),
+    'node.info': () => describeNode(core.identity),
+    'node.formation': () => core.formation(),
+    'node.remove': (params) => core.requests().remove(params),
+    'node.retire': (params) => core.requests().ask('cluster.retire', params),
+    'members.shutdown': ({ names }) => core.requests().shutDown(names),
+    'nodes.enrolment': (params) => core.requests().ask('cluster.enrolment', params),
+    ca: (params) => core.requests().ask('cluster.authority', params),
+    'api-keys': (params) => core.requests().ask('cluster.apiKeyRotation', params),
+    certificate: (params) => core.requests().ask('cluster.certificate', params),
+    token: (params) => core.requests().ask('cluster.tokens', params),
+    settings: (params) => core.requests().ask('cluster.settings', params),
+    team: (params) => core.requests().ask('cluster.team', params),
+    vouchers: (params) => core.requests().ask('cluster.vouchers', params),
+    'kv.get': (params) => get(core.store(), params),
+    'kv.put': (params) => put(core.store(), params),
+    'kv.del': (params) => remove(core.store(), params),
+    'kv.watch': (params, call) => watch(core.store(), params, call),
   });
-}
-
-function requireStore(target: AdminTarget): Store {
-  const store = target.store();
-  if (store === null) {
-    throw new AdminRefusal(
-      'notMember',
-      `This node is not a member of a cluster yet, so it has no datastore. ${target.reason()}`,
-    );
-  }
-  return store;
 }
 
 async function get(store: Store, { key, prefix }: ValidParams<'kv.get'>): Promise<AdminResult<'kv.get'>> {

@@ -2,7 +2,7 @@
 import { type AdminCall, AdminRefusal } from '../../admin/server.ts';
 import type { Log } from '../../base/logging/log.ts';
 import { redactAndCut } from '../../base/logging/redact.ts';
-import { findRow } from '../methods.ts';
+import { findRow } from './find-row.ts';
 import { roleNeededFor } from './operator-rights.ts';
 
 /** A longer text is cut, so that the result still fits into a syslog message. */

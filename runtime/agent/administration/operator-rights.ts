@@ -3,7 +3,7 @@
 import { type AdminCall, AdminRefusal } from '../../admin/server.ts';
 import { redact } from '../../base/logging/redact.ts';
 import { type OperatorRole, operatorRoles } from '../../config/team.ts';
-import { findRow } from '../methods.ts';
+import { findRow } from './find-row.ts';
 
 export async function roleNeededFor({
   method,

@@ -1,7 +1,6 @@
 /** Collects the problems of the API and the components, and runs the checks that only find problems. */
 import type { ClusterStatus } from '../../admin/protocol.ts';
 import type { Problem } from '../../base/problems/problem.ts';
-import type { Warned } from '../../base/problems/sentences.ts';
 import { showProblems } from '../../components/problems/show-problems.ts';
 import { LatestWarnings } from './latest-warnings.ts';
 import { ProviderChecks } from './provider-checks.ts';
@@ -13,7 +12,7 @@ const warningsMilliseconds = 500;
 export class ApiProblems {
   readonly #node: ServingNode;
   readonly #portProblems: () => readonly Problem[];
-  readonly #providerChecks = new ProviderChecks();
+  readonly providers = new ProviderChecks();
   readonly #warnings = new LatestWarnings(
     async () => (await this.#node.service()?.problems()) ?? [],
     warningsMilliseconds,
@@ -24,17 +23,10 @@ export class ApiProblems {
     this.#portProblems = portProblems;
   }
 
-  use(config: Parameters<ProviderChecks['use']>[0]): void {
-    this.#providerChecks.use(config);
-  }
-
-  close(): void {
-    this.#providerChecks.close();
-  }
-
-  /** Returns the problems for `trivet status`. Without a leader, there are only those about this node. */
-  async list(status: ClusterStatus): Promise<Warned> {
+  /** Completes a member's status. Without a leader, there are only those about this node. */
+  async addTo(status: ClusterStatus): Promise<ClusterStatus> {
     const runner = this.#node.components()?.runner;
+    const [failingComponents = [], addonStates = {}] = [runner?.failing(), runner?.addonStates()];
     const hasLeader = status.leader !== null;
     const [ofApi, due = []] = await Promise.all([
       hasLeader ? this.#warnings.get() : [],
@@ -44,8 +36,13 @@ export class ApiProblems {
       ...ofApi,
       ...(runner?.problems() ?? []),
       ...this.#portProblems(),
-      ...this.#providerChecks.problems(),
+      ...this.providers.problems(),
     ];
-    return showProblems(status, found, due);
+    return {
+      ...status,
+      ...(failingComponents.length > 0 && { failingComponents }),
+      ...showProblems(status, found, due),
+      ...(Object.keys(addonStates).length > 0 && { addonStates }),
+    };
   }
 }

@@ -4,20 +4,16 @@
  */
 
 import { isIP } from 'node:net';
-import type { ClusterStatus } from '../../admin/protocol.ts';
-import type { AdminCall } from '../../admin/server.ts';
 import { realClock } from '../../base/clock.ts';
 import { os } from '../../base/host/system.ts';
 import { clearInterval, monotonicNow, setInterval } from '../../base/host/time.ts';
 import type { Log } from '../../base/logging/log.ts';
 import { problemOf, thisNode } from '../../base/problems/problem.ts';
-import type { Warned } from '../../base/problems/sentences.ts';
 import { within } from '../../base/within.ts';
 import { apiServiceAddress } from '../../cluster/certificates/api-names.ts';
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
 import type { ClusterRanges } from '../../cluster/network/ranges-record.ts';
 import { type FollowedMembers, followMembers } from '../../components/nodes/members.ts';
-import type { Owner } from '../../components/runner/components.ts';
 import type { ConfigInForce } from '../../config/cluster-settings.ts';
 import { type LiveConfig, liveConfig } from '../../config/live-config.ts';
 import type { Store } from '../../datastore/store.ts';
@@ -73,8 +69,8 @@ export class ApiPort {
   #members: FollowedMembers | null = null;
   #components: NodeComponents | null = null;
   readonly #listener: ApiListener;
-  readonly #administration: ApiAdministration;
-  readonly #problems: ApiProblems;
+  readonly administration: ApiAdministration;
+  readonly problems: ApiProblems;
   readonly #cluster: ApiCluster;
   readonly #certificate: ApiCertificate;
   readonly #metricsPort: MetricsPort;
@@ -82,7 +78,6 @@ export class ApiPort {
   /** Whether the rules for `node.managementFrom` allow the ports to open. */
   #mayOpen: boolean;
   readonly #closed = new AbortController();
-  #isClosed = false;
   #closing: Promise<void> | null = null;
   readonly #sendingAway: NodeJS.Timeout;
 
@@ -105,13 +100,13 @@ export class ApiPort {
       this.#mayOpen = true;
       if (this.#credentials) this.use(this.#credentials);
     });
-    this.#administration = new ApiAdministration(node);
-    this.#problems = new ApiProblems(node, () => [
+    this.administration = new ApiAdministration(node);
+    this.problems = new ApiProblems(node, () => [
       ...this.#clients.problems(),
       ...this.#metricsPort.warnings().map((text) => problemOf('MetricsPortClosed', thisNode, text)),
       ...this.#auditSyslog.warnings().map((text) => problemOf('LogNotForwarded', 'Log audit', text)),
     ]);
-    this.#problems.use(config);
+    this.problems.providers.use(config);
     this.#listener = new ApiListener({
       config: () => this.#config.api,
       handle: (request) => this.#handle(request, 'handle'),
@@ -165,7 +160,7 @@ export class ApiPort {
   use(credentials: Credentials): void {
     this.#credentials = credentials;
     this.#endRevoked();
-    if (this.#isClosed || !this.#mayOpen || !this.#config.api.enabled) return;
+    if (this.#closed.signal.aborted || !this.#mayOpen || !this.#config.api.enabled) return;
     const certificate = this.#certificate.use(credentials);
     this.#listener.open(certificate);
     this.#renew(certificate);
@@ -193,7 +188,7 @@ export class ApiPort {
     this.#config = config;
     this.#endRevoked();
     this.#auditSyslog.use(config);
-    this.#problems.use(config);
+    this.problems.providers.use(config);
     this.#components?.runner.update();
   }
 
@@ -212,27 +207,11 @@ export class ApiPort {
    */
   #beginWhenReady(): void {
     const isReady = this.#mayOpen && this.#credentials !== null && this.#latestRanges !== null;
-    if (!isReady || this.#isClosed || !this.#config.api.enabled) return;
+    if (!isReady || this.#closed.signal.aborted || !this.#config.api.enabled) return;
     this.#load().catch((error: unknown) => {
-      if (!this.#isClosed) this.#log.error(`The Kubernetes API cannot be served: ${String(error)}`);
+      if (!this.#closed.signal.aborted)
+        this.#log.error(`The Kubernetes API cannot be served: ${String(error)}`);
     });
-  }
-
-  /** Returns null for the methods that neither the API nor a component answers. */
-  answer(call: AdminCall, owners: readonly Owner[]): Promise<unknown> | null {
-    return this.#administration.answer(call, owners);
-  }
-
-  problems(status: ClusterStatus): Promise<Warned> {
-    return this.#problems.list(status);
-  }
-
-  failingComponents(): readonly string[] {
-    return this.#components?.runner.failing() ?? [];
-  }
-
-  addonStates() {
-    return this.#components?.runner.addonStates() ?? {};
   }
 
   close(): Promise<void> {
@@ -241,10 +220,9 @@ export class ApiPort {
   }
 
   async #end(): Promise<void> {
-    this.#isClosed = true;
     this.#closed.abort();
     this.#auditSyslog.close();
-    this.#problems.close();
+    this.problems.providers.close();
     clearInterval(this.#sendingAway);
     this.#certificate.close();
     await this.#listener.close();
@@ -285,7 +263,7 @@ export class ApiPort {
     ]);
     const firstRanges = await this.#ranges.promise;
     const ranges = (): ClusterRanges => this.#latestRanges ?? firstRanges;
-    if (this.#isClosed) throw new Error('the agent is stopping');
+    if (this.#closed.signal.aborted) throw new Error('the agent is stopping');
     this.#members = followMembers(this.#cluster.view, () => ranges().services);
     const started = startComponents(
       {
@@ -303,7 +281,7 @@ export class ApiPort {
     );
     this.#components = started;
     const first = await this.#keys.promise;
-    if (this.#isClosed) throw new Error('the agent is stopping');
+    if (this.#closed.signal.aborted) throw new Error('the agent is stopping');
     this.#running = openApiService({
       keys: () => this.#latestKeys ?? first,
       components: started,

@@ -4,37 +4,23 @@
  */
 
 import type { Worker } from 'node:worker_threads';
+import type { AdminMethod, AdminParams, AdminResult } from '../../admin/methods.ts';
 import { AdminRefusal } from '../../admin/server.ts';
 import { MessageChannel } from '../../base/host/threads.ts';
 import type { createServingRequest } from '../../cluster/certificates/certificates.ts';
-import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
-import type { ClusterRanges } from '../../cluster/network/ranges-record.ts';
 import type { ConfigInForce } from '../../config/cluster-settings.ts';
-import type { LiveConfig } from '../../config/live-config.ts';
 import { realDependencies } from '../../datastore/clock.ts';
 import { RemoteCore } from '../../datastore/core-port.ts';
 import { EmbeddedStore } from '../../datastore/embedded-store.ts';
 import type { Store } from '../../datastore/store.ts';
-import type { Credentials } from '../../peers/trust.ts';
-import type { FromCore, ToCore } from './core-protocol.ts';
+import type { FromCore, Notice, ToCore } from './core-protocol.ts';
 import { startWorker } from './start-worker.ts';
 
-export interface CoreEvents {
-  readonly onReady: () => void;
-  /** Called when the node is a member, and does not need its secret or token any more. */
-  readonly onEnrolled: () => void;
-  /** Called when the node has become a member, or when its certificate was replaced. */
-  readonly onCredentials: (credentials: Credentials) => void;
-  readonly onApiKeys: (keys: ApiKeys) => void;
-  readonly onSettings: (config: LiveConfig) => void;
-  readonly onRanges: (ranges: ClusterRanges) => void;
-  readonly onStatusText: (text: string) => void;
-  readonly onLog: (line: string) => void;
+/** A handler for each notice of the core. `fatal` is also called if its thread ends unexpectedly. */
+export type CoreEvents = { readonly [One in Notice as One['type']]: (notice: Omit<One, 'type'>) => void } & {
   /** Returns the status with the part about the machine, for an operator. */
-  readonly onAskStatus: () => Promise<unknown>;
-  /** Called when the core has ended unexpectedly. `message` is for the user. */
-  readonly onFatal: (message: string) => void;
-}
+  readonly askStatus: () => Promise<unknown>;
+};
 
 interface Waiting {
   readonly resolve: (result: unknown) => void;
@@ -59,7 +45,7 @@ export class CoreClient {
     this.#worker = start({ role: 'core', config, storePort: port2 }, [port2]);
     this.#worker.on('message', (message: FromCore) => this.#onMessage(message));
     this.#worker.on('error', (error: Error) =>
-      events.onFatal(`The core thread failed: ${error.stack ?? error.message}`),
+      events.fatal({ message: `The core thread failed: ${error.stack ?? error.message}` }),
     );
     this.#worker.on('exit', (code) => this.#onExit(code));
   }
@@ -82,6 +68,11 @@ export class CoreClient {
       this.#waiting.set(id, { resolve, reject, emit: options.emit });
       this.#post({ type: 'request', id, method, params });
     }).finally(() => options.signal?.removeEventListener('abort', cancel));
+  }
+
+  /** Like `request`, for the agent's own use. */
+  ask<Method extends AdminMethod>(method: Method, params: AdminParams<Method>): Promise<AdminResult<Method>> {
+    return this.request(method, params) as Promise<AdminResult<Method>>;
   }
 
   readonly createServingRequest: typeof createServingRequest = (...parameters) => {
@@ -125,44 +116,19 @@ export class CoreClient {
       case 'event':
         this.#waiting.get(message.id)?.emit?.(message.event);
         break;
-      case 'log':
-        this.#events.onLog(message.line);
-        break;
       case 'askStatus':
         this.#answerCore(message);
-        break;
-      case 'ready':
-        this.#events.onReady();
-        break;
-      case 'enrolled':
-        this.#events.onEnrolled();
-        break;
-      case 'credentials':
-        this.#events.onCredentials(message.credentials);
-        break;
-      case 'apiKeys':
-        this.#events.onApiKeys(message.keys);
-        break;
-      case 'settings':
-        this.#events.onSettings(message.config);
-        break;
-      case 'ranges':
-        this.#events.onRanges(message.ranges);
-        break;
-      case 'statusText':
-        this.#events.onStatusText(message.text);
-        break;
-      case 'fatal':
-        this.#events.onFatal(message.message);
         break;
       case 'stopped':
         this.#stopping?.();
         break;
+      default:
+        this.#events[message.type](message as never);
     }
   }
 
   #answerCore({ id }: Extract<FromCore, { type: 'askStatus' }>): void {
-    this.#events.onAskStatus().then(
+    this.#events.askStatus().then(
       (answer) => this.#post({ type: 'answer', id, answer, problem: null }),
       (error: Error) => {
         const code = error instanceof AdminRefusal ? error.code : 'internal';
@@ -179,6 +145,6 @@ export class CoreClient {
 
   #onExit(code: number): void {
     if (this.#stopping) this.#stopping();
-    else this.#events.onFatal(`The core thread ended unexpectedly (code ${code}).`);
+    else this.#events.fatal({ message: `The core thread ended unexpectedly (code ${code}).` });
   }
 }

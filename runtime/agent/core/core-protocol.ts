@@ -33,11 +33,15 @@ export type FromCore =
   | { readonly type: 'result'; readonly id: number; readonly result: unknown }
   | { readonly type: 'error'; readonly id: number; readonly code: string; readonly message: string }
   | { readonly type: 'event'; readonly id: number; readonly event: unknown }
-  | { readonly type: 'log'; readonly line: string }
   /**
    * An operator asks for the status. The main thread answers, because only it knows the state of the machine.
    */
   | { readonly type: 'askStatus'; readonly id: number }
+  | { readonly type: 'stopped' }
+  | Notice;
+
+export type Notice =
+  | { readonly type: 'log'; readonly line: string }
   /** The node has started: its port is open and its data is valid. */
   | { readonly type: 'ready' }
   /** The node is a member and does not need its secret or token any more. */
@@ -53,5 +57,4 @@ export type FromCore =
   /** One line for `systemctl status`. */
   | { readonly type: 'statusText'; readonly text: string }
   /** The node cannot continue. The message says why and what to do. */
-  | { readonly type: 'fatal'; readonly message: string }
-  | { readonly type: 'stopped' };
+  | { readonly type: 'fatal'; readonly message: string };

@@ -27,17 +27,15 @@ import { type Store, StoreError } from '../../datastore/store.ts';
 import type { StoreCore } from '../../datastore/store-core.ts';
 import type { PeerPort } from '../../peers/listener.ts';
 import { type Credentials, fingerprintOf } from '../../peers/trust.ts';
-import type { AdminTarget } from '../administration/admin-methods.ts';
 import { startAgainBlank } from '../damaged-data.ts';
 import { MemberNode } from '../member/member-node.ts';
 import type { MemberRequests } from '../member/member-requests.ts';
 import { RefusalLog } from '../member/refusal-log.ts';
-import type { Upkeep } from '../member/upkeep.ts';
+import { Upkeep } from '../member/upkeep.ts';
 import type { FromCore } from './core-protocol.ts';
 import { CoreState } from './core-state.ts';
 import { openExternalStore } from './data-store.ts';
 import type { MainAsker } from './main-asker.ts';
-import { openUpkeep } from './open-upkeep.ts';
 import { OperatorAccess } from './operator-access.ts';
 import { readMembership } from './read-membership.ts';
 import { servePeerPort } from './serve-peer-port.ts';
@@ -55,7 +53,7 @@ interface Opened {
   readonly send: (message: FromCore) => void;
 }
 
-export class Core implements AdminTarget {
+export class Core {
   readonly #node: CoreState;
   readonly #operators: OperatorAccess;
   readonly #fingerprint: string;
@@ -109,7 +107,7 @@ export class Core implements AdminTarget {
     this.#succession = new Succession(this.#node);
     this.#operators = new OperatorAccess(this.#node, {
       status: () => this.#main.askStatus(),
-      certificate: async (params) => this.#requireMember().requests.operatorCertificate(params),
+      certificate: async (params) => this.requests().operatorCertificate(params),
     });
     this.#fingerprint = fingerprintOf(this.#node.identity.publicKey);
     this.#lock = opened.lock;
@@ -117,7 +115,7 @@ export class Core implements AdminTarget {
     this.#refusals = new RefusalLog(log);
     this.#externalStore = opened.externalStore;
     this.#send = opened.send;
-    this.upkeep = openUpkeep(this.#node, () => this.#operators.team);
+    this.upkeep = new Upkeep(this.#node, () => this.#operators.team);
   }
 
   get identity(): Identity {
@@ -128,15 +126,21 @@ export class Core implements AdminTarget {
     return this.#node.certificates;
   }
 
-  store(): Store | null {
-    return this.#externalStore ?? this.#node.member?.store ?? null;
+  /** Throws `AdminRefusal` if the node is not a member yet, and has no external datastore. */
+  store(): Store {
+    const store = this.#externalStore ?? this.#node.member?.store;
+    if (store) return store;
+    throw new AdminRefusal('notMember', this.#whyNoStore());
   }
 
   /** Throws `StoreError` if the node is not a member yet. */
   storeCore(): StoreCore {
     if (this.#node.member !== null) return this.#node.member.storeCore;
-    const text = `This node is not a member of a cluster yet, so it has no datastore. ${this.reason()}`;
-    throw new StoreError('unavailable', text);
+    throw new StoreError('unavailable', this.#whyNoStore());
+  }
+
+  #whyNoStore(): string {
+    return `This node is not a member of a cluster yet, so it has no datastore. ${this.reason()}`;
   }
 
   /**
@@ -151,12 +155,9 @@ export class Core implements AdminTarget {
     return { isMember, reason: isMember ? '' : this.reason(), isRefused: this.#forming.isRefused };
   }
 
+  /** Throws `AdminRefusal` if the node is not a member yet. */
   requests(): MemberRequests {
-    return this.#requireMember().requests;
-  }
-
-  #requireMember(): MemberNode {
-    if (this.#node.member !== null) return this.#node.member;
+    if (this.#node.member !== null) return this.#node.member.requests;
     const text = `This node is not a member of a cluster yet, so it does not know any other nodes. ${this.reason()}`;
     throw new AdminRefusal('notMember', text);
   }

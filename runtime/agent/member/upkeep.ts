@@ -22,7 +22,8 @@ import type { Team } from '../../config/team.ts';
 import { prefixEnd } from '../../datastore/state-machine/model.ts';
 import { StoreError } from '../../datastore/store.ts';
 import type { OpenedSnapshot } from '../../datastore/store-core.ts';
-import type { SecretKeys } from '../../peers/secret.ts';
+import { deriveSecretKeys, type SecretKeys } from '../../peers/secret.ts';
+import type { CoreState } from '../core/core-state.ts';
 import { wasDamagedAlone } from '../damaged-data.ts';
 import type { MemberNode } from './member-node.ts';
 import {
@@ -34,30 +35,10 @@ import {
   type RenewalOptions,
 } from './renewal.ts';
 
-export interface UpkeepParts {
-  readonly clusterName: string;
-  readonly dataDirectory: string;
-  readonly expectedNodes: number;
-  readonly self: { readonly id: string; readonly name: string };
-  member(): MemberNode | null;
-  team(): Team;
-  /**
-   * The enrolment keys that this machine has for a cluster with this name; null if it has none. With an
-   * enrolment secret, it can derive the keys for any name. Without a secret, it has keys only for the cluster
-   * that its configuration names. Those keys come from a token, or from the machine's disk.
-   */
-  secretKeys(clusterName: string): SecretKeys | null;
-  /** Closes the member, so that its files can be changed. */
-  closeMember(): Promise<void>;
-  /**
-   * Stops the agent after a short time, so that the answer can still be sent. The next start carries out the
-   * prepared change.
-   */
-  restart(message: string): void;
-}
-
 /** If a read takes longer than this, the cluster is assumed to have no quorum. */
 const quorumMilliseconds = 3_000;
+/** The agent waits this long before it stops, so that its last answer can still be sent. */
+const restartMilliseconds = 300;
 
 interface Upload {
   readonly handle: number;
@@ -74,11 +55,13 @@ interface Upload {
 }
 
 export class Upkeep {
-  readonly #parts: UpkeepParts;
+  readonly #node: CoreState;
+  readonly #team: () => Team;
   #upload: Upload | null = null;
 
-  constructor(parts: UpkeepParts) {
-    this.#parts = parts;
+  constructor(node: CoreState, team: () => Team) {
+    this.#node = node;
+    this.#team = team;
   }
 
   readonly handlers = upkeepMethods.serve({
@@ -96,7 +79,7 @@ export class Upkeep {
     'restore.finish': (params) => this.#finishRestore(params),
     'restore.secretKeys': (params) => this.#resealKeys(params),
     'restore.siteKey': ({ from }) => {
-      const keys = this.#parts.secretKeys(from);
+      const keys = this.#secretKeys(from);
       return { siteKey: keys && siteKeyOf(keys) };
     },
     recover: ({ confirm = null }) => this.#recover(confirm),
@@ -108,7 +91,7 @@ export class Upkeep {
     const status = await member.storeCore.status();
     const { readStoredReleases } = await import('../../components/manifests/trial/applied-releases.ts');
     const { recipientsOf, sealForOperators } = await import('./backup-recipients.ts');
-    const team = this.#parts.team();
+    const team = this.#team();
     const opened: OpenedSnapshot = await member.storeCore.openSnapshot();
     const releases = await readStoredReleases(member.store);
     const { id, ...copied } = opened;
@@ -118,9 +101,9 @@ export class Upkeep {
       recipients: recipientsOf(team, member),
       protocol,
       header: {
-        clusterName: this.#parts.clusterName,
+        clusterName: this.#node.config.cluster.name,
         clusterId: status.clusterId,
-        node: this.#parts.self.name,
+        node: this.#node.identity.name,
         version: systemVersion,
         quorum: claims !== null,
         ...copied,
@@ -134,11 +117,11 @@ export class Upkeep {
 
   async #beginRestore(params: ValidParams<'restore.begin'>): Promise<AdminResult<'restore.begin'>> {
     const { sizeBytes, digest, confirm, withoutSecrets, replace } = params;
-    const { clusterName, dataDirectory } = this.#parts;
+    const { cluster, dataDirectory } = this.#node.config;
     this.#requireBlank(replace);
     requireConfirmation(
       confirm,
-      clusterName,
+      cluster.name,
       'This machine will start a new cluster with the data of the backup',
     );
     this.#abandon();
@@ -154,14 +137,13 @@ export class Upkeep {
   }
 
   #requireBlank(replace: boolean): void {
-    const { clusterName, self } = this.#parts;
-    const member = this.#parts.member();
+    const { config, identity, member } = this.#node;
     if (member === null) return;
     const roster = readRoster(member.view);
-    const isAlone = roster.length === 1 && roster[0]?.id === self.id;
+    const isAlone = roster.length === 1 && roster[0]?.id === identity.id;
     if (isAlone && replace) return;
     const other = isAlone ? ', or add --replace to give up the cluster of this machine' : '';
-    const text = `This node is a member of the cluster "${clusterName}". A backup is restored into a new cluster: restore it on a blank machine${other}.`;
+    const text = `This node is a member of the cluster "${config.cluster.name}". A backup is restored into a new cluster: restore it on a blank machine${other}.`;
     throw new AdminRefusal('notBlank', text);
   }
 
@@ -176,7 +158,7 @@ export class Upkeep {
     from,
     password,
   }: Pick<ValidParams<'restore.begin'>, 'apiKeys' | 'from' | 'password'>): ApiKeys | null {
-    const secret = password ?? this.#parts.secretKeys(from);
+    const secret = password ?? this.#secretKeys(from);
     return apiKeys === null || secret === null ? null : openFromBackup(apiKeys, secret);
   }
 
@@ -194,7 +176,8 @@ export class Upkeep {
     const { siteChanges } = await import('../../components/backup/restore/stored-changes.ts');
     const { hash, digest, sizeBytes, written, handle, apiKeys, hasKeys, withoutSecrets, replace } =
       this.#requireUpload();
-    const { dataDirectory, clusterName, self, restart, expectedNodes } = this.#parts;
+    const { dataDirectory, cluster } = this.#node.config;
+    const self = this.#node.identity;
     fsyncSync(handle);
     this.#abandon();
     if (written !== sizeBytes || hash.digest('hex') !== digest)
@@ -202,28 +185,34 @@ export class Upkeep {
     this.#requireBlank(replace);
     if (apiKeys === null && !withoutSecrets) requireNoSecrets(dataDirectory, hasKeys);
     if (volumes) volumes.repository.address = volumes.repository.address.replace(/^:/, `${self.id}:`);
-    const site = volumes && { ...volumes, self: self.name, expectedNodes, newUid: randomUUID };
+    const site = volumes && {
+      ...volumes,
+      self: self.name,
+      expectedNodes: cluster.expect,
+      newUid: randomUUID,
+    };
     const carryOver: RenewalOptions['carryOver'] = (old) => [
       ...keptByRestore(old),
       ...siteChanges(old, site ?? null, apiKeys),
     ];
-    prepareRenewal(dataDirectory, self.id as never, { predecessors: [], apiKeys, carryOver });
-    restart('The backup is in place: the agent starts again and begins the new cluster with it.');
-    return { clusterName };
+    prepareRenewal(dataDirectory, self.id, { predecessors: [], apiKeys, carryOver });
+    this.#restart('The backup is in place: the agent starts again and begins the new cluster with it.');
+    return { clusterName: cluster.name };
   }
 
   /** Without `confirm`, only returns the plan of the recovery. */
   async #recover(confirm: string | null): Promise<AdminResult<'recover'>> {
-    const { clusterName, dataDirectory, self, closeMember, restart } = this.#parts;
-    if (this.#parts.member() === null && wasDamagedAlone(dataDirectory)) return this.#beginEmpty(confirm);
+    const { cluster, dataDirectory } = this.#node.config;
+    if (this.#node.member === null && wasDamagedAlone(dataDirectory)) return this.#beginEmpty(confirm);
     const member = this.#requireMember();
     const plan = await member.recoveryPlan();
     if (plan.refusal !== null) throw new AdminRefusal('refused', plan.refusal);
     if (confirm === null) return { done: false, plan };
-    requireConfirmation(confirm, clusterName, 'Data that only other nodes have will be lost');
+    requireConfirmation(confirm, cluster.name, 'Data that only other nodes have will be lost');
     const predecessors = [...readPredecessors(member.view), plan.clusterId];
     const { apiKeys } = member;
-    await closeMember();
+    this.#node.member = null;
+    await member.close();
     try {
       const { recoveryChanges } = await import('../../components/backup/restore/stored-changes.ts');
       const carryOver: RenewalOptions['carryOver'] = (old) => [
@@ -231,41 +220,52 @@ export class Upkeep {
         ...recoveryChanges(old),
       ];
       await copyOwnState(dataDirectory);
-      prepareRenewal(dataDirectory, self.id as never, { predecessors, apiKeys, carryOver });
+      prepareRenewal(dataDirectory, this.#node.identity.id, { predecessors, apiKeys, carryOver });
     } catch (error) {
       // The member is closed already. Only a new start opens its data again.
-      restart('The recovery failed and changed nothing: the agent starts again as a member.');
+      this.#restart('The recovery failed and changed nothing: the agent starts again as a member.');
       throw new AdminRefusal(
         'failed',
         `The data could not be copied, so nothing was changed: ${messageOf(error)}. Free disk space, or recover on another node.`,
       );
     }
-    restart('This node begins a new cluster with its own data: the agent starts again.');
+    this.#restart('This node begins a new cluster with its own data: the agent starts again.');
     return { done: true, plan };
   }
 
   #beginEmpty(confirm: string | null): AdminResult<'recover'> {
-    const { clusterName, dataDirectory, restart } = this.#parts;
+    const { cluster, dataDirectory } = this.#node.config;
     const warnings = [
       'The datastore is damaged, so the new cluster has only the objects and settings of its recipe. With a backup, use "trivet restore FILE --without-volumes" instead.',
       'Each volume returns to the PVC with its former namespace and name.',
     ];
     const plan = {
-      clusterName,
+      clusterName: cluster.name,
       clusterId: 'damaged',
       log: { term: 0, index: 0 },
       notReachable: [],
       warnings,
     };
     if (confirm === null) return { done: false, plan };
-    requireConfirmation(confirm, clusterName, 'The new cluster will have none of the old objects');
+    requireConfirmation(confirm, cluster.name, 'The new cluster will have none of the old objects');
     prepareEmptyRenewal(dataDirectory);
-    restart('This node begins an empty cluster with its volumes: the agent starts again.');
+    this.#restart('This node begins an empty cluster with its volumes: the agent starts again.');
     return { done: true, plan };
   }
 
+  /** An enrolment secret gives the keys for any cluster's name. A token or the disk has only those for its own. */
+  #secretKeys(clusterName: string): SecretKeys | null {
+    const { config, keys, member } = this.#node;
+    if (config.cluster.secret !== undefined) return deriveSecretKeys(clusterName, config.cluster.secret);
+    return clusterName === config.cluster.name ? (keys ?? member?.enrolmentKeys ?? null) : null;
+  }
+
+  #restart(message: string): void {
+    setTimeout(() => this.#node.fail(new Error(message)), restartMilliseconds);
+  }
+
   #requireMember(): MemberNode {
-    const member = this.#parts.member();
+    const member = this.#node.member;
     if (member !== null) return member;
     throw new AdminRefusal('notMember', 'This node is not a member of a cluster yet, so it has no data.');
   }
