@@ -1,5 +1,6 @@
 import t from 'tap';
 import { apiKeysCommand, formatApiKeys } from './api-keys.ts';
+import { Input } from './words/command.ts';
 
 t.test('formatApiKeys shows which key is in force, and which nodes lack a new one', async (t) => {
   const answer = { secrets: '0a1b2c3d', earlier: 2 };
@@ -15,8 +16,5 @@ t.test('formatApiKeys shows which key is in force, and which nodes lack a new on
 });
 
 t.test('apiKeysCommand refuses an unknown action', async (t) => {
-  await t.rejects(
-    apiKeysCommand('renew', { agent: '/nowhere', json: false }),
-    /use status, rotate or retire/,
-  );
+  await t.rejects(apiKeysCommand('/nowhere', new Input(['renew'], {})), /use status, rotate or retire/);
 });

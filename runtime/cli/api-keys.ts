@@ -4,18 +4,15 @@
  */
 import { type AgentAddress, askAgent } from '../admin/client.ts';
 import type { ApiKeysAnswer } from '../admin/protocol.ts';
+import type { Input } from './words/command.ts';
 import { usageError } from './words/command-error.ts';
 
-export interface ApiKeysOptions {
-  readonly agent: AgentAddress;
-  readonly json: boolean;
-}
-
-export async function apiKeysCommand(operation: string, { agent, json }: ApiKeysOptions): Promise<void> {
+export async function apiKeysCommand(agent: AgentAddress, input: Input): Promise<void> {
+  const [operation = ''] = input.args;
   if (operation !== 'status' && operation !== 'rotate' && operation !== 'retire')
     throw usageError(`api-keys ${operation}: there is no such action; use status, rotate or retire.`);
   const answer = await askAgent(agent, 'api-keys', { action: operation });
-  process.stdout.write(`${json ? JSON.stringify(answer, null, 2) : formatApiKeys(answer)}\n`);
+  process.stdout.write(`${input.flag('json') ? JSON.stringify(answer, null, 2) : formatApiKeys(answer)}\n`);
 }
 
 export function formatApiKeys({ secrets, earlier, waitingFor, earlierTokenKeys }: ApiKeysAnswer): string {

@@ -1,5 +1,6 @@
 import t from 'tap';
 import { authorityCommand, formatAuthority } from './ca.ts';
+import { Input } from './words/command.ts';
 
 t.test('formatAuthority shows whether a rotation is over, and which nodes it waits for', async (t) => {
   const authority = 'ab'.repeat(16);
@@ -12,8 +13,5 @@ t.test('formatAuthority shows whether a rotation is over, and which nodes it wai
 });
 
 t.test('authorityCommand refuses an unknown action', async (t) => {
-  await t.rejects(
-    authorityCommand('renew', { agent: '/nowhere', json: false }),
-    /use status, rotate or retire/,
-  );
+  await t.rejects(authorityCommand('/nowhere', new Input(['renew'], {})), /use status, rotate or retire/);
 });

@@ -3,18 +3,12 @@
 import { type AgentAddress, askAgent } from '../admin/client.ts';
 import type { AuthorityAnswer } from '../admin/protocol.ts';
 import { formatSeconds, readTtl } from './token.ts';
+import type { Input } from './words/command.ts';
 import { usageError } from './words/command-error.ts';
 
-export interface AuthorityOptions {
-  readonly agent: AgentAddress;
-  readonly json: boolean;
-  readonly overlap?: string | undefined;
-}
-
-export async function authorityCommand(
-  operation: string,
-  { agent, json, overlap }: AuthorityOptions,
-): Promise<void> {
+export async function authorityCommand(agent: AgentAddress, input: Input): Promise<void> {
+  const [operation = ''] = input.args;
+  const overlap = input.text('overlap');
   if (operation !== 'status' && operation !== 'rotate' && operation !== 'retire')
     throw usageError(`ca ${operation}: there is no such action; use status, rotate or retire.`);
   const isAtOnce = operation !== 'rotate' || /^0[smhd]?$/.test(overlap ?? '');
@@ -24,7 +18,7 @@ export async function authorityCommand(
     process.stderr.write(
       'trivet: there is no overlap, because a node was just removed. Create kubeconfigs again now.\n',
     );
-  process.stdout.write(`${json ? JSON.stringify(answer, null, 2) : formatAuthority(answer)}\n`);
+  process.stdout.write(`${input.flag('json') ? JSON.stringify(answer, null, 2) : formatAuthority(answer)}\n`);
 }
 
 export function formatAuthority({ authority, waitingFor, overlapSeconds }: AuthorityAnswer): string {

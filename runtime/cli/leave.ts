@@ -2,15 +2,16 @@
  * `trivet leave`: removes a machine from its cluster for good, and then resets it. Without `--confirm`, it
  * only lists what would be lost.
  */
-import type { AdminClient } from '../admin/client.ts';
-import { type ResetOptions, resetCommand } from './reset.ts';
+import type { AdminClient, AgentAddress } from '../admin/client.ts';
+import { resetCommand } from './reset.ts';
+import type { Input } from './words/command.ts';
 import { CommandError } from './words/command-error.ts';
 
 /** Time limit for the removal. The agent gives up earlier, and says why. */
 const removalMilliseconds = 90_000;
 
-export function leaveCommand(options: ResetOptions): Promise<void> {
-  return resetCommand(options, removeFromCluster);
+export function leaveCommand(agent: AgentAddress, input: Input): Promise<void> {
+  return resetCommand(agent, input, removeFromCluster);
 }
 
 /**

@@ -5,13 +5,8 @@
 import { type AgentAddress, askAgent } from '../admin/client.ts';
 import type { ClusterStatus, EnrolmentAnswer } from '../admin/protocol.ts';
 import { type ClusterDescription, forwardedAddress } from './clusters/running-clusters.ts';
+import type { Input } from './words/command.ts';
 import { usageError } from './words/command-error.ts';
-
-export interface NodesOptions {
-  readonly agent: AgentAddress;
-  readonly json: boolean;
-  readonly local?: ClusterDescription | undefined;
-}
 
 const actions = {
   list: 'trivet nodes',
@@ -23,10 +18,11 @@ const actions = {
 type Action = keyof typeof actions;
 
 export async function nodesCommand(
-  action: string,
-  node: string | undefined,
-  { agent, json, local }: NodesOptions,
+  agent: AgentAddress,
+  input: Input,
+  local: ClusterDescription | undefined,
 ): Promise<void> {
+  const [action = 'list', node] = input.args;
   if (!isAction(action))
     throw usageError(
       `nodes ${action}: there is no such action; use one of ${Object.keys(actions).join(', ')}.`,
@@ -37,7 +33,9 @@ export async function nodesCommand(
   const enrolment = await askAgent(agent, 'nodes.enrolment', params);
   const { nodes } = await askAgent(agent, 'status');
   const shown = nodes.map((one) => ({ ...one, address: forwardedAddress(local, one.name) ?? one.address }));
-  const text = json ? JSON.stringify({ nodes, enrolment }, null, 2) : formatNodes(shown, enrolment);
+  const text = input.flag('json')
+    ? JSON.stringify({ nodes, enrolment }, null, 2)
+    : formatNodes(shown, enrolment);
   process.stdout.write(`${text}\n`);
 }
 

@@ -5,18 +5,13 @@
 
 import { type AgentAddress, askAgent } from '../admin/client.ts';
 import type { RecoverAnswer } from '../admin/protocol.ts';
+import type { Input } from './words/command.ts';
 import { CommandError } from './words/command-error.ts';
 
-export interface RecoverOptions {
-  readonly agent: AgentAddress;
-  readonly confirm: string | null;
-  readonly json: boolean;
-}
-
-export async function recoverCommand({ agent, confirm, json }: RecoverOptions): Promise<void> {
-  const params = confirm === null ? {} : { confirm };
+export async function recoverCommand(agent: AgentAddress, input: Input): Promise<void> {
+  const params = { confirm: input.text('confirm') };
   const answer = await askAgent(agent, 'recover', params, { timeoutMilliseconds: 120_000 });
-  process.stdout.write(json ? `${JSON.stringify(answer, null, 2)}\n` : formatAnswer(answer));
+  process.stdout.write(input.flag('json') ? `${JSON.stringify(answer, null, 2)}\n` : formatAnswer(answer));
   if (!answer.done) {
     const { clusterName } = answer.plan;
     throw new CommandError(`Nothing was done. To go on, repeat the command with --confirm ${clusterName}`);

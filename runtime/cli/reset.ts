@@ -14,20 +14,17 @@ import {
   saveVolumes,
   type VolumeCosts,
 } from './volume-costs.ts';
+import type { Input } from './words/command.ts';
 import { CommandError } from './words/command-error.ts';
-
-export interface ResetOptions {
-  readonly agent: AgentAddress;
-  readonly confirm: string | null;
-  readonly loseVolumes: boolean;
-  readonly json: boolean;
-}
 
 /** @param leave takes the machine out of its cluster first */
 export async function resetCommand(
-  { agent, confirm, loseVolumes, json }: ResetOptions,
+  agent: AgentAddress,
+  input: Input,
   leave?: (client: AdminClient) => Promise<void>,
 ): Promise<void> {
+  const confirm = input.text('confirm') ?? null;
+  const [loseVolumes, json] = [input.flag('loseVolumes'), input.flag('json')];
   const client = await connectAdmin(agent);
   try {
     let answer = await client.request('system.reset');

@@ -1,15 +1,13 @@
 /** `trivet services`: lists the services of a machine. */
 import { type AgentAddress, askAgent } from '../admin/client.ts';
 import type { ServiceState } from '../admin/protocol.ts';
+import type { Input } from './words/command.ts';
 
-export interface ServicesOptions {
-  readonly agent: AgentAddress;
-  readonly json: boolean;
-}
-
-export async function servicesCommand({ agent, json }: ServicesOptions): Promise<void> {
+export async function servicesCommand(agent: AgentAddress, input: Input): Promise<void> {
   const services = await askAgent(agent, 'system.services');
-  process.stdout.write(`${json ? JSON.stringify(services, null, 2) : formatServices(services)}\n`);
+  process.stdout.write(
+    `${input.flag('json') ? JSON.stringify(services, null, 2) : formatServices(services)}\n`,
+  );
 }
 
 export function formatServices(services: readonly ServiceState[]): string {

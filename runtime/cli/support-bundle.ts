@@ -3,25 +3,17 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { type AgentAddress, connectAdmin } from '../admin/client.ts';
 import { collectParts, packBundle } from '../admin/support-bundle.ts';
 import { messageOf } from '../base/message-of.ts';
+import type { Input } from './words/command.ts';
 import { CommandError, usageError } from './words/command-error.ts';
 
-export interface SupportBundleOptions {
-  readonly agent: AgentAddress;
-  readonly force: boolean;
-}
-
-/** @param file default: `support-NAME-TIME.tar.gz` in the working directory */
-export async function supportBundleCommand(
-  file: string | undefined,
-  { agent, force }: SupportBundleOptions,
-): Promise<void> {
+export async function supportBundleCommand(agent: AgentAddress, input: Input): Promise<void> {
   const client = await connectAdmin(agent);
   try {
     const { self } = await client.request('status');
     const time = new Date().toISOString().slice(0, 16).replace(/[-:]/g, '');
     const name = `support-${self.name}-${time}`;
-    const target = file ?? `${name}.tar.gz`;
-    if (existsSync(target) && !force)
+    const target = input.args[0] ?? `${name}.tar.gz`;
+    if (existsSync(target) && !input.flag('force'))
       throw usageError(`${target} exists: name another file, or replace it with --force.`);
     writeBundle(target, packBundle(name, await collectParts(client), Date.now() / 1_000));
     process.stdout.write(

@@ -1,5 +1,6 @@
 import t from 'tap';
 import { formatAnswer, readTtl, tokenCommand } from './token.ts';
+import { Input } from './words/command.ts';
 
 /** tap's types require an `Error` as the pattern. */
 const usage = { exitCode: 2 } as object as Error;
@@ -14,11 +15,12 @@ t.test('readTtl reads seconds to days, and refuses invalid texts and more than a
 });
 
 t.test('tokenCommand checks its arguments before it connects to the agent', async (t) => {
-  const options = { agent: '/nowhere', ttl: '1h', role: 'voter', json: false };
-  await t.rejects(tokenCommand('make', undefined, options), { ...usage, message: /create, list, revoke/ });
-  await t.rejects(tokenCommand('revoke', undefined, options), { ...usage, message: /revoke ID/ });
-  await t.rejects(tokenCommand('list', 'x', options), usage);
-  await t.rejects(tokenCommand('create', undefined, { ...options, role: 'king' }), usage);
+  const run = (args: string[], role = 'voter') =>
+    tokenCommand('/nowhere', new Input(args, { ttl: '1h', role }));
+  await t.rejects(run(['make']), { ...usage, message: /create, list, revoke/ });
+  await t.rejects(run(['revoke']), { ...usage, message: /revoke ID/ });
+  await t.rejects(run(['list', 'x']), usage);
+  await t.rejects(run(['create'], 'king'), usage);
 });
 
 t.test(

@@ -3,30 +3,17 @@
 import { type AgentAddress, askAgent } from '../admin/client.ts';
 import type { AdminParams } from '../admin/methods.ts';
 import type { TokensAnswer } from '../admin/protocol.ts';
+import type { Input } from './words/command.ts';
 import { usageError } from './words/command-error.ts';
 
-export interface TokenOptions {
-  readonly agent: AgentAddress;
-  readonly ttl: string;
-  readonly role: string;
-  readonly json: boolean;
+export async function tokenCommand(agent: AgentAddress, input: Input): Promise<void> {
+  const answer = await askAgent(agent, 'token', readParams(input));
+  process.stdout.write(`${input.flag('json') ? JSON.stringify(answer, null, 2) : formatAnswer(answer)}\n`);
 }
 
-export async function tokenCommand(
-  operation: string,
-  id: string | undefined,
-  options: TokenOptions,
-): Promise<void> {
-  const params = readParams(operation, id, options);
-  const answer = await askAgent(options.agent, 'token', params);
-  process.stdout.write(`${options.json ? JSON.stringify(answer, null, 2) : formatAnswer(answer)}\n`);
-}
-
-function readParams(
-  operation: string,
-  id: string | undefined,
-  { ttl, role }: TokenOptions,
-): AdminParams<'token'> {
+function readParams(input: Input): AdminParams<'token'> {
+  const [operation = '', id] = input.args;
+  const [ttl = '', role = ''] = [input.text('ttl'), input.text('role')];
   if ((operation === 'create' || operation === 'list') && id !== undefined)
     throw usageError(`Usage: trivet token ${operation}, without "${id}"`);
   switch (operation) {

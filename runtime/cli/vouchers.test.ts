@@ -1,6 +1,7 @@
 import t from 'tap';
 import type { AdminClient } from '../admin/client.ts';
 import { formatVouchers, vouchersCommand } from './vouchers.ts';
+import { Input } from './words/command.ts';
 
 const key = { key: `k1.${'A'.repeat(43)}`, fingerprint: '0123456789abcdef0123456789abcdef' };
 
@@ -35,21 +36,24 @@ t.test('formatVouchers shows the claimed batch, the state of each voucher, and t
 
 t.test('vouchersCommand checks its arguments before it connects to the agent', async (t) => {
   const file = t.testdir({ 'claim.json': '{}' });
-  const options = { agent: '/nonexistent.sock', json: false };
+  const agent = '/nonexistent.sock';
   for (const [action, word, message] of [
     ['lose', undefined, /vouchers lose: .* use one of list, refuse, allow, claim/],
     ['refuse', undefined, /Usage: trivet vouchers refuse ID/],
     ['list', 'x', /Usage: trivet vouchers$/],
     ['refuse', 'xyz', /"xyz" is not a voucher id: .* 12 digits/],
   ] as const) {
-    await t.rejects(vouchersCommand(action, word, options), { message, exitCode: 2 });
+    await t.rejects(vouchersCommand(agent, new Input(word ? [action, word] : [action], {})), {
+      message,
+      exitCode: 2,
+    });
   }
-  await t.rejects(vouchersCommand('claim', `${file}/absent.json`, options), {
+  await t.rejects(vouchersCommand(agent, new Input(['claim', `${file}/absent.json`], {})), {
     message: /absent\.json cannot be read: there is no such file\.$/,
     exitCode: 1,
   });
-  await t.rejects(vouchersCommand('claim', `${file}/claim.json`, options), /No agent answers/);
-  await t.rejects(vouchersCommand('refuse', '1A2B-3C4D-5E6F', options), /No agent answers/);
+  await t.rejects(vouchersCommand(agent, new Input(['claim', `${file}/claim.json`], {})), /No agent answers/);
+  await t.rejects(vouchersCommand(agent, new Input(['refuse', '1A2B-3C4D-5E6F'], {})), /No agent answers/);
 });
 
 t.test('vouchersCommand gives the claim of a batch more time than other requests', async (t) => {
@@ -62,8 +66,8 @@ t.test('vouchersCommand gives the claim of a batch more time than other requests
     },
     close: () => {},
   };
-  const options = { agent: async () => client as unknown as AdminClient, json: false };
-  await t.rejects(vouchersCommand('claim', `${file}/claim.json`, options), /stopped/);
-  await t.rejects(vouchersCommand('list', undefined, options), /stopped/);
+  const agent = async () => client as unknown as AdminClient;
+  await t.rejects(vouchersCommand(agent, new Input(['claim', `${file}/claim.json`], {})), /stopped/);
+  await t.rejects(vouchersCommand(agent, new Input(['list'], {})), /stopped/);
   t.same(limits, [{ timeoutMilliseconds: 600_000 }, {}]);
 });

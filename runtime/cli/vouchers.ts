@@ -8,12 +8,8 @@ import { type AgentAddress, connectAdmin } from '../admin/client.ts';
 import type { AdminParams } from '../admin/methods.ts';
 import type { VouchersAnswer } from '../admin/protocol.ts';
 import { voucherIdPattern } from '../cluster/vouchers/format/voucher-id.ts';
+import type { Input } from './words/command.ts';
 import { CommandError, usageError } from './words/command-error.ts';
-
-export interface VouchersOptions {
-  readonly agent: AgentAddress;
-  readonly json: boolean;
-}
 
 const usages = {
   list: 'trivet vouchers',
@@ -30,17 +26,16 @@ const largestClaimBytes = 7 * 1024 * 1024;
  */
 const claimMilliseconds = 600_000;
 
-export async function vouchersCommand(
-  action: string,
-  word: string | undefined,
-  { agent, json }: VouchersOptions,
-): Promise<void> {
+export async function vouchersCommand(agent: AgentAddress, input: Input): Promise<void> {
+  const [action = 'list', word] = input.args;
   const params = readParams(action, word);
   const limit = action === 'claim' ? { timeoutMilliseconds: claimMilliseconds } : {};
   const client = await connectAdmin(agent);
   try {
     const answer = await client.request('vouchers', params, limit);
-    process.stdout.write(`${json ? JSON.stringify(answer, null, 2) : formatVouchers(answer)}\n`);
+    process.stdout.write(
+      `${input.flag('json') ? JSON.stringify(answer, null, 2) : formatVouchers(answer)}\n`,
+    );
   } finally {
     client.close();
   }

@@ -71,14 +71,7 @@ export const accessCommands: readonly Command[] = [
     ],
     examples: ['trivet ca status', 'trivet ca rotate --overlap 30d'],
     place: 'node',
-    run: async (input) => {
-      const { authorityCommand } = await import('../ca.ts');
-      return authorityCommand(input.args[0] ?? '', {
-        overlap: input.text('overlap'),
-        agent: agentOf(input),
-        json: input.flag('json'),
-      });
-    },
+    run: async (input) => (await import('../ca.ts')).authorityCommand(agentOf(input), input),
   },
   {
     name: 'api-keys',
@@ -94,10 +87,7 @@ export const accessCommands: readonly Command[] = [
     options: [json, ...nodeOptions],
     examples: ['trivet api-keys status'],
     place: 'node',
-    run: async (input) => {
-      const { apiKeysCommand } = await import('../api-keys.ts');
-      return apiKeysCommand(input.args[0] ?? '', { agent: agentOf(input), json: input.flag('json') });
-    },
+    run: async (input) => (await import('../api-keys.ts')).apiKeysCommand(agentOf(input), input),
   },
   {
     name: 'kubeconfig',

@@ -87,15 +87,8 @@ export const clusterCommands: readonly Command[] = [
       'trivet nodes refuse trivet-b76f0fda',
     ],
     place: 'node',
-    run: async (input) => {
-      const { nodesCommand } = await import('../nodes.ts');
-      const [action = 'list', node] = input.args;
-      return nodesCommand(action, node, {
-        agent: agentOf(input),
-        local: localClusterBehind(input),
-        json: input.flag('json'),
-      });
-    },
+    run: async (input) =>
+      (await import('../nodes.ts')).nodesCommand(agentOf(input), input, localClusterBehind(input)),
   },
   {
     name: 'join',
@@ -144,15 +137,7 @@ export const clusterCommands: readonly Command[] = [
     ],
     examples: ['trivet leave --server 192.0.2.14', 'trivet leave --server 192.0.2.14 --confirm pos-0007'],
     place: 'node',
-    run: async (input) => {
-      const { leaveCommand } = await import('../leave.ts');
-      return leaveCommand({
-        agent: machineOf(input),
-        confirm: input.text('confirm') ?? null,
-        loseVolumes: input.flag('loseVolumes'),
-        json: input.flag('json'),
-      });
-    },
+    run: async (input) => (await import('../leave.ts')).leaveCommand(machineOf(input), input),
   },
   {
     name: 'remove-node',
@@ -204,16 +189,7 @@ export const clusterCommands: readonly Command[] = [
     ],
     examples: ['trivet token create --ttl 7d --server 192.0.2.11'],
     place: 'node',
-    run: async (input) => {
-      const { tokenCommand } = await import('../token.ts');
-      const [operation = '', id] = input.args;
-      return tokenCommand(operation, id, {
-        agent: agentOf(input),
-        ttl: input.text('ttl') ?? '',
-        role: input.text('role') ?? '',
-        json: input.flag('json'),
-      });
-    },
+    run: async (input) => (await import('../token.ts')).tokenCommand(agentOf(input), input),
   },
   {
     name: 'vouchers',
@@ -230,11 +206,7 @@ export const clusterCommands: readonly Command[] = [
     options: [json, ...nodeOptions],
     examples: ['trivet vouchers refuse 1a2b-3c4d-5e6f --server 192.0.2.11'],
     place: 'node',
-    run: async (input) => {
-      const { vouchersCommand } = await import('../vouchers.ts');
-      const [action = 'list', word] = input.args;
-      return vouchersCommand(action, word, { agent: agentOf(input), json: input.flag('json') });
-    },
+    run: async (input) => (await import('../vouchers.ts')).vouchersCommand(agentOf(input), input),
   },
   ...accessCommands,
 ];

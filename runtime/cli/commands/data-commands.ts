@@ -55,11 +55,6 @@ export const dataCommands: readonly Command[] = [
     ],
     examples: ['trivet recover --server 192.0.2.11', 'trivet recover --server 192.0.2.11 --confirm kitchen'],
     place: 'node',
-    run: (input) =>
-      recoverCommand({
-        agent: machineOf(input),
-        confirm: input.text('confirm') ?? null,
-        json: input.flag('json'),
-      }),
+    run: (input) => recoverCommand(machineOf(input), input),
   },
 ];

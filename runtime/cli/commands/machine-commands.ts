@@ -134,10 +134,7 @@ export const machineCommands: readonly Command[] = [
     options: [json, ...nodeOptions],
     examples: ['trivet services --server 192.0.2.11'],
     place: 'node',
-    run: async (input) => {
-      const { servicesCommand } = await import('../services.ts');
-      return servicesCommand({ agent: machineOf(input), json: input.flag('json') });
-    },
+    run: async (input) => (await import('../services.ts')).servicesCommand(machineOf(input), input),
   },
   {
     name: 'check-hardware',
@@ -147,10 +144,8 @@ export const machineCommands: readonly Command[] = [
     options: [json, ...nodeOptions],
     examples: ['trivet check-hardware --server 192.0.2.11'],
     place: 'node',
-    run: async (input) => {
-      const { checkHardwareCommand } = await import('../check-hardware.ts');
-      return checkHardwareCommand(machineOf(input), input.flag('json'));
-    },
+    run: async (input) =>
+      (await import('../check-hardware.ts')).checkHardwareCommand(machineOf(input), input),
   },
   {
     name: 'devices',
@@ -287,11 +282,7 @@ export const machineCommands: readonly Command[] = [
     ],
     examples: ['trivet reboot --server 192.0.2.11'],
     place: 'node',
-    run: async (input) => {
-      const { powerCommand } = await import('../power.ts');
-      const how = { agent: machineOf(input), force: input.flag('force'), json: input.flag('json') };
-      return powerCommand('reboot', how);
-    },
+    run: async (input) => (await import('../power.ts')).powerCommand(machineOf(input), input, 'reboot'),
   },
   {
     name: 'shutdown',
@@ -317,12 +308,8 @@ export const machineCommands: readonly Command[] = [
     place: 'node',
     run: async (input) => {
       const { powerCommand, shutDownSiteCommand } = await import('../power.ts');
-      if (input.flag('all')) {
-        const confirm = input.text('confirm') ?? null;
-        return shutDownSiteCommand({ agent: agentOf(input), confirm, json: input.flag('json') });
-      }
-      const how = { agent: machineOf(input), force: input.flag('force'), json: input.flag('json') };
-      return powerCommand('shutdown', how);
+      if (input.flag('all')) return shutDownSiteCommand(agentOf(input), input);
+      return powerCommand(machineOf(input), input, 'shutdown');
     },
   },
   {
@@ -337,13 +324,7 @@ export const machineCommands: readonly Command[] = [
     ],
     examples: ['trivet reset --server 192.0.2.14', 'trivet reset --server 192.0.2.14 --confirm pos-0007'],
     place: 'node',
-    run: (input) =>
-      resetCommand({
-        agent: machineOf(input),
-        confirm: input.text('confirm') ?? null,
-        loseVolumes: input.flag('loseVolumes'),
-        json: input.flag('json'),
-      }),
+    run: (input) => resetCommand(machineOf(input), input),
   },
   {
     name: 'support-bundle',
@@ -354,9 +335,7 @@ export const machineCommands: readonly Command[] = [
     options: [['--force', 'Replace FILE if it exists'], ...nodeOptions],
     examples: ['trivet support-bundle --server 192.0.2.11'],
     place: 'node',
-    run: async (input) => {
-      const { supportBundleCommand } = await import('../support-bundle.ts');
-      return supportBundleCommand(input.args[0], { agent: machineOf(input), force: input.flag('force') });
-    },
+    run: async (input) =>
+      (await import('../support-bundle.ts')).supportBundleCommand(machineOf(input), input),
   },
 ];
