@@ -1,7 +1,5 @@
 /** The commands for the datastore: reading and writing keys, and recovery after a lost quorum. */
 
-import { kvCommand } from '../kv.ts';
-import { recoverCommand } from '../recover.ts';
 import type { Command } from '../words/command.ts';
 import { onlyFor } from '../words/operations.ts';
 import { agentOf, machineOf, nodeOptions } from './reach-node.ts';
@@ -34,7 +32,8 @@ export const dataCommands: readonly Command[] = [
       'trivet kv del site/ --prefix',
     ],
     place: 'node',
-    run: (input) => {
+    run: async (input) => {
+      const { kvCommand } = await import('../kv.ts');
       const [operation = '', ...args] = input.args;
       return kvCommand(operation, args, {
         agent: agentOf(input),
@@ -55,6 +54,6 @@ export const dataCommands: readonly Command[] = [
     ],
     examples: ['trivet recover --server 192.0.2.11', 'trivet recover --server 192.0.2.11 --confirm kitchen'],
     place: 'node',
-    run: (input) => recoverCommand(machineOf(input), input),
+    run: async (input) => (await import('../recover.ts')).recoverCommand(machineOf(input), input),
   },
 ];

@@ -1,6 +1,5 @@
 /** The commands for one machine: its configuration, logs, services, updates and power. */
 
-import { resetCommand } from '../reset.ts';
 import type { Command } from '../words/command.ts';
 import { usageError } from '../words/command-error.ts';
 import { onlyFor } from '../words/operations.ts';
@@ -324,7 +323,7 @@ export const machineCommands: readonly Command[] = [
     ],
     examples: ['trivet reset --server 192.0.2.14', 'trivet reset --server 192.0.2.14 --confirm pos-0007'],
     place: 'node',
-    run: (input) => resetCommand(machineOf(input), input),
+    run: async (input) => (await import('../reset.ts')).resetCommand(machineOf(input), input),
   },
   {
     name: 'support-bundle',
