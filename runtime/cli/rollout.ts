@@ -28,7 +28,7 @@ export async function rolloutCommand(
     throw usageError(
       operation === 'pin' ? 'Usage: trivet update pin VERSION' : `Usage: trivet update ${operation}`,
     );
-  const params = operation === 'pin' ? { action: operation, version: version! } : { action: operation, retry };
+  const params = operation === 'pin' ? { action: operation, version: version! } : { action: operation, ...(operation === 'now' && { retry }) };
   const answer = await askAgent(agent, 'update.rollout', params);
   process.stdout.write(
     json ? `${JSON.stringify(answer, null, 2)}\n` : formatDone(operation, version, answer),

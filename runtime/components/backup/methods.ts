@@ -76,7 +76,7 @@ export const methods = new MethodTable({
   'backup.volumes': { result: typed<Manifest>(), event: typed<BackupEvent>(), role: 'backup' },
   /** The node that has sent `backup.files` validates the answer. */
   'backup.answer': {
-    params: () => z.object({ id: z.uuid(), answer: z.custom<FileAnswer>() }),
+    params: () => z.object({ id: z.uuid(), answer: z.custom<FileAnswer>().optional() }),
     role: 'backup',
     audited: ['id'],
     isRepeated: true,
