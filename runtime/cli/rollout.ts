@@ -2,7 +2,7 @@
 
 import { type AgentAddress, askAgent } from '../admin/client.ts';
 import type { RolloutAnswer } from '../admin/protocol.ts';
-import { describeVerdict } from '../components/manifests/trial/describe-verdict.ts';
+import { describeVerdict } from '../components/manifests/state/describe-verdict.ts';
 import { usageError } from './words/command-error.ts';
 
 export const rolloutOperations = ['now', 'pause', 'resume', 'pin', 'unpin'] as const;
@@ -28,7 +28,10 @@ export async function rolloutCommand(
     throw usageError(
       operation === 'pin' ? 'Usage: trivet update pin VERSION' : `Usage: trivet update ${operation}`,
     );
-  const params = operation === 'pin' ? { action: operation, version: version! } : { action: operation, ...(operation === 'now' && { retry }) };
+  const params =
+    operation === 'pin'
+      ? { action: operation, version: version! }
+      : { action: operation, ...(operation === 'now' && { retry }) };
   const answer = await askAgent(agent, 'update.rollout', params);
   process.stdout.write(
     json ? `${JSON.stringify(answer, null, 2)}\n` : formatDone(operation, version, answer),

@@ -1,7 +1,7 @@
 /** The method of `trivet update rollback`, `accept` and `retry`. */
 import * as z from 'zod';
 import { MethodTable, readToList, typed } from '../../admin/methods.ts';
-import type { ReleaseAnswer } from './trial/requests.ts';
+import type { ReleaseAnswer } from './state/requests.ts';
 
 export const methods = new MethodTable({
   'update.release': {

@@ -8,8 +8,7 @@
  */
 import net from 'node:net';
 import { pause } from '../../base/clock.ts';
-import type { ApiObject } from '../api/objects/object-bytes.ts';
-import { stringsAt } from '../api/objects/read-path.ts';
+import type { ApiObject, NodeObject } from '../api/objects/object-bytes.ts';
 import { keyOf, resources } from '../client/object-ref.ts';
 import type { NetworkContext } from './context.ts';
 import type { Members } from './members.ts';
@@ -138,9 +137,9 @@ function isInDoubt({ probes, agent }: Peer): boolean {
 const addresses = new WeakMap<ApiObject, string | null>();
 
 /** Returns the node's address in the pod network. */
-export function addressOf(node: ApiObject): string | null {
+export function addressOf(node: NodeObject): string | null {
   if (!addresses.has(node))
-    addresses.set(node, rangesOfNode(stringsAt(node, 'spec', 'podCIDRs'))[0]?.nodeAddress ?? null);
+    addresses.set(node, rangesOfNode(node.spec?.podCIDRs ?? [])[0]?.nodeAddress ?? null);
   return addresses.get(node) ?? null;
 }
 

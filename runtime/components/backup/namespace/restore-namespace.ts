@@ -4,9 +4,8 @@ import type { AdminResult, ValidParams } from '../../../admin/methods.ts';
 import { protocol } from '../../../base/protocol.ts';
 import { claimKey } from '../../../cluster/backup/manifest.ts';
 import { type PlanItem, planRunningReleases, withoutConsent } from '../../../cluster/backup/restore-plan.ts';
-import { isSet } from '../../../kubernetes/api/objects/read-path.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
-import { readAppliedReleases } from '../../manifests/trial/applied-releases.ts';
+import { readAppliedReleases } from '../../manifests/state/applied-releases.ts';
 import { refusal } from '../claims.ts';
 import type { Caller } from '../replace/replace-volumes.ts';
 import { describeFate, findTarget } from '../restore/find-target.ts';
@@ -93,7 +92,7 @@ async function planRestore(
   resumed: Progress | null,
 ): Promise<NamespaceRestore> {
   const observed = await observeNamespace(site.client, namespace, saved.objects);
-  if (isSet(observed.present.get(`Namespace ${namespace}`), 'metadata', 'deletionTimestamp'))
+  if (observed.present.get(`Namespace ${namespace}`)?.metadata.deletionTimestamp !== undefined)
     throw refusal(`${namespace} is being deleted: try again when it is gone.`);
   const cluster = site.config().cluster.name;
   const isConfirmed = confirm === cluster;

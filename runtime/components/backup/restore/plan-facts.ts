@@ -1,7 +1,7 @@
 /** Collects the facts from which `trivet restore --claim` makes its plan. It changes nothing. */
 import type { AdminResult, ValidParams } from '../../../admin/methods.ts';
 import type { Repository } from '../../../cluster/backup/repository.ts';
-import { readAppliedReleases } from '../../manifests/trial/applied-releases.ts';
+import { readAppliedReleases } from '../../manifests/state/applied-releases.ts';
 import { readRepository } from '../addon/own-objects.ts';
 import { claimRefOf } from '../claims.ts';
 import { findSavedClaim } from '../repository/choose-claim.ts';

@@ -18,18 +18,18 @@ import { runControllers, runWorkloads } from '../../../kubernetes/controllers/te
 import { clock, openVirtualCluster, until } from '../../../kubernetes/controllers/testing/virtual-time.ts';
 import type { Server } from '../../component.ts';
 import { isReady } from '../../problems/application-problems.ts';
-import { imageInventory } from '../inventory.ts';
-import type { ManifestList } from '../manifest-list.ts';
+import { imageInventory } from '../apply/inventory.ts';
+import { methods } from '../methods.ts';
+import type { ManifestList } from '../read/manifest-list.ts';
+import { readProblems } from '../read/source-status.ts';
 import { runManifests } from '../run-manifests.ts';
-import { readProblems } from '../source-status.ts';
-import { answerAboutReleases } from '../trial/requests.ts';
-import { trialStateIn } from '../trial/stored-trial.ts';
+import { answerAboutReleases } from '../state/requests.ts';
+import { trialStateIn } from '../state/stored-trial.ts';
+import { trialRef, type Verdict, verdictsIn } from '../state/verdicts.ts';
 import type { TrialSite } from '../trial/trial-site.ts';
-import { trialRef, type Verdict, verdictsIn } from '../trial/verdicts.ts';
 import { rulesOf } from './releases.ts';
 import { SimulatedPods } from './simulated-pods.ts';
 import { noSnapshots, testSite } from './test-site.ts';
-import { methods } from '../methods.ts';
 
 export const shortRules = { trialSeconds: 40, stableSeconds: 6 };
 
@@ -143,15 +143,11 @@ export async function simulateSite(t: Test, first: readonly ApiObject[], changes
       (await client.find({ ...of, namespace: 'default', name })) !== null,
     problems: () => readProblems(client),
     ask: (action: string, force = false, confirm = 'shop') =>
-      answerAboutReleases(
-        client,
-        methods.parse('update.release', { action, force, confirm }),
-        {
-          clock,
-          signal: ending.signal,
-          clusterName: () => 'shop',
-          snapshots: changes.snapshots ?? noSnapshots,
-        },
-      ),
+      answerAboutReleases(client, methods.parse('update.release', { action, force, confirm }), {
+        clock,
+        signal: ending.signal,
+        clusterName: () => 'shop',
+        snapshots: changes.snapshots ?? noSnapshots,
+      }),
   });
 }

@@ -3,8 +3,8 @@
  * count, because the replacement may preempt them. Pure.
  */
 import { devicesOfNode, devicesOfPod } from '../../api/named-devices.ts';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { objectAt, stringAt } from '../../api/objects/read-path.ts';
+import type { ApiObject, ObjectLike, PodObject } from '../../api/objects/object-bytes.ts';
+import type { ReplicaSet } from '../../api/schemas/generated/types/api-apps-v1.ts';
 import type { PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { fitOf } from '../daemon-sets/node-fit.ts';
 import { reaches } from '../volumes/find-volume.ts';
@@ -14,17 +14,17 @@ export interface ObservedPlacement {
   /** The volume that is bound to a claim. */
   readonly volumeOf: (namespace: string, claimName: string) => ApiObject | null;
   /** The workload that would replace the pod. */
-  readonly ownerOf: (pod: ApiObject) => ApiObject | null;
+  readonly ownerOf: (pod: PodObject) => ObjectLike<ReplicaSet> | null;
 }
 
-export function canMove(pod: ApiObject, { nodes, volumeOf, ownerOf }: ObservedPlacement): boolean {
-  const spec = objectAt(pod, 'spec') as unknown as PodSpec;
+export function canMove(pod: PodObject, { nodes, volumeOf, ownerOf }: ObservedPlacement): boolean {
+  const { spec = { containers: [] } } = pod;
   // The user may have changed the template to move the pod away.
-  const template = objectAt(ownerOf(pod), 'spec', 'template', 'spec') as unknown as PodSpec;
+  const template: Partial<PodSpec> = ownerOf(pod)?.spec?.template?.spec ?? {};
   const replacement = {
     ...spec,
     ...template,
-    nodeName: stringAt(template, 'nodeName'),
+    nodeName: template.nodeName ?? '',
     tolerations: [...(spec.tolerations ?? []), ...(template.tolerations ?? [])],
   };
   const volumes = (spec.volumes ?? []).flatMap(({ persistentVolumeClaim: claim }) =>
