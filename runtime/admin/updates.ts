@@ -1,4 +1,4 @@
-/** What `trivet update install` shares with the cluster’s rollout. */
+/** The limit and the answer that `trivet update install` shares with the cluster’s rollout. */
 
 /** The largest piece of an update file in one request. */
 export const updatePieceBytes = 512 * 1024;

@@ -1,12 +1,12 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
+import { dispatch } from '../admin/methods.ts';
 import type { ClusterStatus, Formation } from '../admin/protocol.ts';
 import { createLog } from '../base/logging/log.ts';
 import { type ConfigPaths, loadConfig } from '../config/load.ts';
 import { joinFile, memberFile } from '../config/member-file.ts';
 import { Joining } from './joining.ts';
-import { dispatch } from '../admin/methods.ts';
 import { agentMethods } from './methods.ts';
 
 const token = `t1-${'0'.repeat(8)}-${'1'.repeat(32)}-${'2'.repeat(32)}`;
@@ -45,7 +45,8 @@ function handler(t: Test, steps: readonly Formation[], meanwhile: (home: string)
   const call = { method: 'join', operator: null, emit: (event: unknown) => told.push(event) };
   const { signal } = new AbortController();
   const handlers = agentMethods.serveSome({ join: (valid, asked) => joining.serve(valid, asked) });
-  const join = (more: object = {}) => dispatch(handlers, { ...call, params: { ...params, ...more }, signal })!;
+  const join = (more: object = {}) =>
+    dispatch(handlers, { ...call, params: { ...params, ...more }, signal })!;
   return { home, told, join, restarts: () => restarts, config: () => loaded.config };
 }
 

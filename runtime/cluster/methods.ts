@@ -131,7 +131,7 @@ export const clusterMethods = new MethodTable({
         teamChange('add').extend({
           ...operatorSchema.shape,
           role: z.enum(operatorRoles),
-          /** `until` is from the workstation's clock, in milliseconds, because that of a site may be wrong. */
+          /** `until` is in milliseconds of the workstation's clock, because a site's may be wrong. */
           lifetime: z.object({ seconds: z.int().min(1), until: z.int().min(0).max(8e15) }).optional(),
         }),
         teamChange('remove').extend({ revokesIssued: z.boolean().optional() }),

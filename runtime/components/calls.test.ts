@@ -12,7 +12,7 @@ import { sharingCalls } from './images/system/calls.ts';
 import { powerCalls } from './power/calls.ts';
 import { openingCalls } from './remote-access/calls.ts';
 import { rolloutCalls } from './rollout/calls.ts';
-import { byteStream, CallTable } from './runner/call-table.ts';
+import { type byteStream, CallTable } from './runner/call-table.ts';
 import { peerWith } from './runner/testing/peer.ts';
 import { slotCalls } from './slots/calls.ts';
 import { storageCalls } from './storage/calls.ts';
@@ -216,7 +216,13 @@ async function exchange([name, params, result]: Exchange) {
       return result;
     },
   });
-  const answer = await table.send(peerWith(calls), 'n1', 'call', params as never, new AbortController().signal);
+  const answer = await table.send(
+    peerWith(calls),
+    'n1',
+    'call',
+    params as never,
+    new AbortController().signal,
+  );
   return { request, answer };
 }
 

@@ -6,13 +6,13 @@ import type { MachineOutcome } from '../../admin/site-shutdown.ts';
 import { historyAnswer, operatorParams } from '../../cluster/certificates/operators.ts';
 import { renewAnswer, renewParams } from '../../cluster/certificates/renewer.ts';
 import { relaySchema } from '../../cluster/enrolment/enrolment.ts';
+import { apiKeysSchema } from '../../cluster/keys/api-keys.ts';
+import { sealingKeySchema } from '../../cluster/keys/sealing-key.ts';
 import { reportAnswerSchema, reportSchema } from '../../cluster/members/reports.ts';
 import type { RemovedMember } from '../../cluster/members/roster.ts';
 import { clusterMethods } from '../../cluster/methods.ts';
 import { recordAnswer, recordParams } from '../../cluster/team/protocol.ts';
 import type { LogEnd } from '../administration/recovery-plan.ts';
-import { apiKeysSchema } from '../../cluster/keys/api-keys.ts';
-import { sealingKeySchema } from '../../cluster/keys/sealing-key.ts';
 
 const { rows } = clusterMethods;
 

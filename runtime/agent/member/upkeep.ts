@@ -253,7 +253,7 @@ export class Upkeep {
     return { done: true, plan };
   }
 
-  /** An enrolment secret gives the keys for any cluster's name. A token or the disk has only those for its own. */
+  /** An enrolment secret gives the keys of any cluster. Without it, only this cluster's keys are known. */
   #secretKeys(clusterName: string): SecretKeys | null {
     const { config, keys, member } = this.#node;
     if (config.cluster.secret !== undefined) return deriveSecretKeys(clusterName, config.cluster.secret);

@@ -7,12 +7,11 @@ import { CallTable, noResult } from '../runner/call-table.ts';
 import { replacementSchema } from './replace/replacement.ts';
 import { orderSchema } from './restore/orders.ts';
 
-const namedSchema = z.object({ metadata: z.object({ namespace: z.string().min(1), name: z.string().min(1) }) });
+const namedSchema = z.object({
+  metadata: z.object({ namespace: z.string().min(1), name: z.string().min(1) }),
+});
 /** The API has validated the other fields. */
-const claimSchema = z.custom<ApiObject>(
-  (claim) => namedSchema.safeParse(claim).success,
-  'is not a PVC',
-);
+const claimSchema = z.custom<ApiObject>((claim) => namedSchema.safeParse(claim).success, 'is not a PVC');
 
 const saveJobSchema = z.object({
   /** A repository with a folder is new. */

@@ -13,7 +13,9 @@ t.test(
       subjects,
     };
     const userOf = (params: object) => {
-      const { name, groups } = linkUser(methods.parse('dashboard.links', params), { operator: 'olga' }, [binding]);
+      const { name, groups } = linkUser(methods.parse('dashboard.links', params), { operator: 'olga' }, [
+        binding,
+      ]);
       return [name, ...groups].join(' ').replaceAll('system:', '');
     };
     t.equal(userOf({}), 'olga masters authenticated');

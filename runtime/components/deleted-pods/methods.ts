@@ -1,4 +1,4 @@
-/** The methods of `trivet logs pods` and `trivet logs pod`. Logs of containers are only for full operators. */
+/** The methods of `trivet logs pods` and `logs pod`. Logs of containers are only for full operators. */
 import * as z from 'zod';
 import { MethodTable, typed } from '../../admin/methods.ts';
 import type { DeletedLog, DeletedPods } from './site-logs.ts';

@@ -4,9 +4,9 @@ import { setTimeout as pause } from 'node:timers/promises';
 import t, { type Test } from 'tap';
 import { retireLogs } from '../../kubernetes/node/logs/kept-logs.ts';
 import { peerWith } from '../runner/testing/peer.ts';
+import { methods } from './methods.ts';
 import { type LogSite, listDeleted, readDeleted } from './site-logs.ts';
 import { start } from './start.ts';
-import { methods } from './methods.ts';
 
 /** The node n1 answers, n2 is its peer, and n3 is offline. */
 function openSite(t: Test, { isPeerStarting = false } = {}) {
@@ -41,7 +41,8 @@ t.test('any node reads a deleted pod, by its own name or by that of its workload
     pods: [{ node: 'n1' }, { node: 'n2', containers: ['main'] }],
     warnings: ['The deleted pods of n3 are missing. n3 is offline.'],
   });
-  const read = async (pod: string, more = {}) => (await readDeleted(site, methods.parse('deletedPods.read', { pod, ...more }))).logs[0]?.text;
+  const read = async (pod: string, more = {}) =>
+    (await readDeleted(site, methods.parse('deletedPods.read', { pod, ...more }))).logs[0]?.text;
   t.equal(await read('web'), 'one\ntwo\n');
   t.equal(await read('shop/web', { lines: 1 }), 'two\n');
   t.equal(await read('web', { previous: true }), 'first\n');

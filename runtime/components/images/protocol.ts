@@ -1,4 +1,4 @@
-/** What `trivet image` shares with the agent. */
+/** The limit and the answers that `trivet image` shares with the agent. */
 
 /** A blob travels in pieces of at most this size, so that its size does not affect the memory in use. */
 export const maxPieceBytes = 256 * 1024;

@@ -1,6 +1,6 @@
 import t from 'tap';
-import { shutDownSite } from './shut-down-site.ts';
 import { methods } from './methods.ts';
+import { shutDownSite } from './shut-down-site.ts';
 
 type States = Readonly<Record<string, 'ready' | 'unreachable' | 'unable'>>;
 
@@ -22,7 +22,8 @@ function siteOf(states: States, mark = async () => {}) {
   const options = { cluster: 'shop', tell, stopPods, mark: noted, log: { warn: () => {} } as never };
   return {
     events,
-    shutDown: async (confirm: unknown, isUrgent?: true) => shutDownSite(options, methods.parse('site.shutdown', { confirm, isUrgent })),
+    shutDown: async (confirm: unknown, isUrgent?: true) =>
+      shutDownSite(options, methods.parse('site.shutdown', { confirm, isUrgent })),
   };
 }
 

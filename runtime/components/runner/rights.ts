@@ -6,6 +6,7 @@
 
 import { derived } from '../../base/derived.ts';
 import type { Log } from '../../base/logging/log.ts';
+import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { ApiError } from '../../kubernetes/api/status.ts';
 import type { Attributes } from '../../kubernetes/apiserver/authorization/attributes.ts';
 import { attributesOf } from '../../kubernetes/apiserver/authorization/attributes.ts';
@@ -20,7 +21,6 @@ import type { Informers, Part } from '../../kubernetes/client/machinery/informer
 import { pathOf, type Resource } from '../../kubernetes/client/object-ref.ts';
 import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
 import type { AddonRights, ComponentModule, NodeServices, Server } from '../component.ts';
-import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 
 /** The client has the rights of the component to which the runner has given `server`. */
 export function componentClient(server: Server, userAgent: string): ApiClient {

@@ -23,13 +23,13 @@ import { createAuthority } from '../../components/certificates/signing.ts';
 import { imageMethods } from '../../components/images/answer-methods.ts';
 import { blobOf, mediaTypes } from '../../components/images/manifest.ts';
 import { hexOf } from '../../components/images/store/blob-store.ts';
+import { SystemImages } from '../../components/images/system/system-images.ts';
 import { openSites, storeBlobs, testImage } from '../../components/images/testing/open-sites.ts';
 import { Login } from '../../components/registry/login.ts';
 import { serveRegistry } from '../../components/registry/serve.ts';
 import { openListener } from '../../kubernetes/apiserver/http/listener.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { until } from '../../testing/until.ts';
-import { SystemImages } from '../../components/images/system/system-images.ts';
 
 t.setTimeout(300_000);
 const [loader = '', ...program] = (await debianPrograms('docker-registry', 'skopeo'))('usr/bin/skopeo');
