@@ -12,6 +12,7 @@ export const accessCommands: readonly Command[] = [
   {
     name: 'operators',
     group: 'access',
+    onlyReads: ['', 'list', 'key'],
     takes: '[operation] [name] [file]',
     summary: 'Show, add and remove the operators of a running cluster',
     operations: {
@@ -52,6 +53,7 @@ export const accessCommands: readonly Command[] = [
   {
     name: 'ca',
     group: 'access',
+    onlyReads: ['status'],
     takes: '<operation>',
     summary: 'Show or replace the CA that signs the nodes’ certificates',
     operations: {
@@ -69,18 +71,12 @@ export const accessCommands: readonly Command[] = [
     ],
     examples: ['trivet ca status', 'trivet ca rotate --overlap 30d'],
     place: 'node',
-    run: async (input) => {
-      const { authorityCommand } = await import('../ca.ts');
-      return authorityCommand(input.args[0] ?? '', {
-        overlap: input.text('overlap'),
-        agent: agentOf(input),
-        json: input.flag('json'),
-      });
-    },
+    run: async (input) => (await import('../ca.ts')).authorityCommand(agentOf(input), input),
   },
   {
     name: 'api-keys',
     group: 'access',
+    onlyReads: ['status'],
     takes: '<operation>',
     summary: 'Show or replace the keys that encrypt Secrets and sign tokens of service accounts',
     operations: {
@@ -91,14 +87,12 @@ export const accessCommands: readonly Command[] = [
     options: [json, ...nodeOptions],
     examples: ['trivet api-keys status'],
     place: 'node',
-    run: async (input) => {
-      const { apiKeysCommand } = await import('../api-keys.ts');
-      return apiKeysCommand(input.args[0] ?? '', { agent: agentOf(input), json: input.flag('json') });
-    },
+    run: async (input) => (await import('../api-keys.ts')).apiKeysCommand(agentOf(input), input),
   },
   {
     name: 'kubeconfig',
     group: 'applications',
+    onlyReads: { without: ['user', 'revoke'] },
     summary: 'Create a kubeconfig for kubectl, with a certificate from the cluster’s CA',
     details:
       'Each kubeconfig has its own key, and can be revoked alone. Without --user, it allows everything to a full operator, and viewing to the others. With --user, it is for a user, who has a role until you revoke it.',

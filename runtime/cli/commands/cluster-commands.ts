@@ -20,6 +20,7 @@ export const clusterCommands: readonly Command[] = [
   {
     name: 'status',
     group: 'diagnosis',
+    onlyReads: true,
     summary: 'Show all nodes of the cluster, and whether it is highly available',
     options: [
       json,
@@ -69,6 +70,7 @@ export const clusterCommands: readonly Command[] = [
   {
     name: 'nodes',
     group: 'members',
+    onlyReads: ['', 'list'],
     takes: '[operation] [node]',
     summary: 'Show the nodes, and approve or refuse machines that are waiting to join',
     operations: {
@@ -85,15 +87,8 @@ export const clusterCommands: readonly Command[] = [
       'trivet nodes refuse trivet-b76f0fda',
     ],
     place: 'node',
-    run: async (input) => {
-      const { nodesCommand } = await import('../nodes.ts');
-      const [action = 'list', node] = input.args;
-      return nodesCommand(action, node, {
-        agent: agentOf(input),
-        local: localClusterBehind(input),
-        json: input.flag('json'),
-      });
-    },
+    run: async (input) =>
+      (await import('../nodes.ts')).nodesCommand(agentOf(input), input, localClusterBehind(input)),
   },
   {
     name: 'join',
@@ -142,15 +137,7 @@ export const clusterCommands: readonly Command[] = [
     ],
     examples: ['trivet leave --server 192.0.2.14', 'trivet leave --server 192.0.2.14 --confirm pos-0007'],
     place: 'node',
-    run: async (input) => {
-      const { leaveCommand } = await import('../leave.ts');
-      return leaveCommand({
-        agent: machineOf(input),
-        confirm: input.text('confirm') ?? null,
-        loseVolumes: input.flag('loseVolumes'),
-        json: input.flag('json'),
-      });
-    },
+    run: async (input) => (await import('../leave.ts')).leaveCommand(machineOf(input), input),
   },
   {
     name: 'remove-node',
@@ -183,6 +170,7 @@ export const clusterCommands: readonly Command[] = [
   {
     name: 'token',
     group: 'members',
+    onlyReads: ['list'],
     takes: '<operation> [id]',
     summary: 'Manage one-time tokens that admit a machine (cluster.token)',
     operations: {
@@ -201,20 +189,12 @@ export const clusterCommands: readonly Command[] = [
     ],
     examples: ['trivet token create --ttl 7d --server 192.0.2.11'],
     place: 'node',
-    run: async (input) => {
-      const { tokenCommand } = await import('../token.ts');
-      const [operation = '', id] = input.args;
-      return tokenCommand(operation, id, {
-        agent: agentOf(input),
-        ttl: input.text('ttl') ?? '',
-        role: input.text('role') ?? '',
-        json: input.flag('json'),
-      });
-    },
+    run: async (input) => (await import('../token.ts')).tokenCommand(agentOf(input), input),
   },
   {
     name: 'vouchers',
     group: 'fleets',
+    onlyReads: ['', 'list'],
     takes: '[operation] [word]',
     summary: 'Show and change the vouchers of devices from a factory',
     operations: {
@@ -226,11 +206,7 @@ export const clusterCommands: readonly Command[] = [
     options: [json, ...nodeOptions],
     examples: ['trivet vouchers refuse 1a2b-3c4d-5e6f --server 192.0.2.11'],
     place: 'node',
-    run: async (input) => {
-      const { vouchersCommand } = await import('../vouchers.ts');
-      const [action = 'list', word] = input.args;
-      return vouchersCommand(action, word, { agent: agentOf(input), json: input.flag('json') });
-    },
+    run: async (input) => (await import('../vouchers.ts')).vouchersCommand(agentOf(input), input),
   },
   ...accessCommands,
 ];

@@ -1,6 +1,5 @@
 /** The commands for one machine: its configuration, logs, services, updates and power. */
 
-import { resetCommand } from '../reset.ts';
 import type { Command } from '../words/command.ts';
 import { usageError } from '../words/command-error.ts';
 import { onlyFor } from '../words/operations.ts';
@@ -17,6 +16,7 @@ export const machineCommands: readonly Command[] = [
   {
     name: 'config',
     group: 'updates',
+    onlyReads: ['', 'settings'],
     takes: '[operation] [...words]',
     summary: 'Show the configuration in force, and change settings for all nodes of the cluster',
     operations: {
@@ -65,6 +65,7 @@ export const machineCommands: readonly Command[] = [
   {
     name: 'logs',
     group: 'diagnosis',
+    onlyReads: true,
     takes: '[unit] [...names]',
     summary: 'Show the log of a service, the agent, the whole machine, or a deleted pod',
     operations: {
@@ -127,30 +128,28 @@ export const machineCommands: readonly Command[] = [
   {
     name: 'services',
     group: 'diagnosis',
+    onlyReads: true,
     summary: 'Show the services of a machine, and whether they run',
     options: [json, ...nodeOptions],
     examples: ['trivet services --server 192.0.2.11'],
     place: 'node',
-    run: async (input) => {
-      const { servicesCommand } = await import('../services.ts');
-      return servicesCommand({ agent: machineOf(input), json: input.flag('json') });
-    },
+    run: async (input) => (await import('../services.ts')).servicesCommand(machineOf(input), input),
   },
   {
     name: 'check-hardware',
     group: 'diagnosis',
+    onlyReads: true,
     summary: 'Check the drivers, watchdog, clock, temperature, links and disk of a machine',
     options: [json, ...nodeOptions],
     examples: ['trivet check-hardware --server 192.0.2.11'],
     place: 'node',
-    run: async (input) => {
-      const { checkHardwareCommand } = await import('../check-hardware.ts');
-      return checkHardwareCommand(machineOf(input), input.flag('json'));
-    },
+    run: async (input) =>
+      (await import('../check-hardware.ts')).checkHardwareCommand(machineOf(input), input),
   },
   {
     name: 'devices',
     group: 'diagnosis',
+    onlyReads: true,
     summary: 'List the devices of all machines, each with its line for a recipe',
     options: [json, ...nodeOptions],
     examples: ['trivet devices --server 192.0.2.11'],
@@ -160,6 +159,7 @@ export const machineCommands: readonly Command[] = [
   {
     name: 'update',
     group: 'updates',
+    onlyReads: ['status'],
     takes: '<operation> [file]',
     summary: 'Install an A/B update of the system, or roll back a release of the application',
     operations: {
@@ -281,11 +281,7 @@ export const machineCommands: readonly Command[] = [
     ],
     examples: ['trivet reboot --server 192.0.2.11'],
     place: 'node',
-    run: async (input) => {
-      const { powerCommand } = await import('../power.ts');
-      const how = { agent: machineOf(input), force: input.flag('force'), json: input.flag('json') };
-      return powerCommand('reboot', how);
-    },
+    run: async (input) => (await import('../power.ts')).powerCommand(machineOf(input), input, 'reboot'),
   },
   {
     name: 'shutdown',
@@ -311,12 +307,8 @@ export const machineCommands: readonly Command[] = [
     place: 'node',
     run: async (input) => {
       const { powerCommand, shutDownSiteCommand } = await import('../power.ts');
-      if (input.flag('all')) {
-        const confirm = input.text('confirm') ?? null;
-        return shutDownSiteCommand({ agent: agentOf(input), confirm, json: input.flag('json') });
-      }
-      const how = { agent: machineOf(input), force: input.flag('force'), json: input.flag('json') };
-      return powerCommand('shutdown', how);
+      if (input.flag('all')) return shutDownSiteCommand(agentOf(input), input);
+      return powerCommand(machineOf(input), input, 'shutdown');
     },
   },
   {
@@ -331,25 +323,18 @@ export const machineCommands: readonly Command[] = [
     ],
     examples: ['trivet reset --server 192.0.2.14', 'trivet reset --server 192.0.2.14 --confirm pos-0007'],
     place: 'node',
-    run: (input) =>
-      resetCommand({
-        agent: machineOf(input),
-        confirm: input.text('confirm') ?? null,
-        loseVolumes: input.flag('loseVolumes'),
-        json: input.flag('json'),
-      }),
+    run: async (input) => (await import('../reset.ts')).resetCommand(machineOf(input), input),
   },
   {
     name: 'support-bundle',
     group: 'diagnosis',
+    onlyReads: true,
     takes: '[file]',
     summary: 'Collect status, configuration and logs of a machine in one archive, without keys and Secrets',
     options: [['--force', 'Replace FILE if it exists'], ...nodeOptions],
     examples: ['trivet support-bundle --server 192.0.2.11'],
     place: 'node',
-    run: async (input) => {
-      const { supportBundleCommand } = await import('../support-bundle.ts');
-      return supportBundleCommand(input.args[0], { agent: machineOf(input), force: input.flag('force') });
-    },
+    run: async (input) =>
+      (await import('../support-bundle.ts')).supportBundleCommand(machineOf(input), input),
   },
 ];

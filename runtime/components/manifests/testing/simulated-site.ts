@@ -19,6 +19,7 @@ import { clock, openVirtualCluster, until } from '../../../kubernetes/controller
 import type { Server } from '../../component.ts';
 import { isReady } from '../../problems/application-problems.ts';
 import { imageInventory } from '../apply/inventory.ts';
+import { methods } from '../methods.ts';
 import type { ManifestList } from '../read/manifest-list.ts';
 import { readProblems } from '../read/source-status.ts';
 import { runManifests } from '../run-manifests.ts';
@@ -142,15 +143,11 @@ export async function simulateSite(t: Test, first: readonly ApiObject[], changes
       (await client.find({ ...of, namespace: 'default', name })) !== null,
     problems: () => readProblems(client),
     ask: (action: string, force = false, confirm = 'shop') =>
-      answerAboutReleases(
-        client,
-        { action, force, confirm },
-        {
-          clock,
-          signal: ending.signal,
-          clusterName: () => 'shop',
-          snapshots: changes.snapshots ?? noSnapshots,
-        },
-      ),
+      answerAboutReleases(client, methods.parse('update.release', { action, force, confirm }), {
+        clock,
+        signal: ending.signal,
+        clusterName: () => 'shop',
+        snapshots: changes.snapshots ?? noSnapshots,
+      }),
   });
 }
