@@ -1,5 +1,5 @@
 import t from 'tap';
-import { removedIn } from '../../runtime/base/previous-release.ts';
+import { removedIn } from '../../runtime/base/previous-version.ts';
 import { checkOldVersions } from './old-versions.ts';
 
 const check = (path: string, text: string) => checkOldVersions([{ path, text }], '0.6.0');

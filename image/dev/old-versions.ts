@@ -1,5 +1,5 @@
 /** Keeps the names of released versions in the two places that may have them, and ends one in time. */
-import { removedIn } from '../../runtime/base/previous-release.ts';
+import { removedIn } from '../../runtime/base/previous-version.ts';
 import { compareVersions } from '../../runtime/base/version-order.ts';
 import { releasedCommits } from './released-versions.ts';
 
@@ -8,7 +8,7 @@ interface TextFile {
   readonly text: string;
 }
 
-const previousReleaseFile = 'runtime/base/previous-release.ts';
+const previousVersionFile = 'runtime/base/previous-version.ts';
 const mayName = [
   /^runtime\/(migrations\/|tests\/|base\/(previous-release|protocol)\.ts)/,
   /^(image\/dev|qemu-tests)\/|\.test\.ts$|\/testing\//,
@@ -39,14 +39,14 @@ export function checkOldVersions(files: readonly TextFile[], version: string): s
     .flatMap((file) =>
       linesToCheck(file).flatMap((line, index) =>
         pattern.test(line)
-          ? `${file.path}:${index + 1} names a released version: describe the data by what it is, or use ${previousReleaseFile}`
+          ? `${file.path}:${index + 1} names a released version: describe the data by what it is, or use ${previousVersionFile}`
           : [],
       ),
     );
   if (compareVersions(version, removedIn) < 0) return named;
   return [
     ...named,
-    `${previousReleaseFile} has expired with ${removedIn}: delete its content, and what uses it`,
+    `${previousVersionFile} has expired with ${removedIn}: delete its content, and what uses it`,
   ];
 }
 

@@ -11,7 +11,7 @@ import { askStatus, waitForCluster } from '../../image/local/qemu/lab/observe.ts
 import { waitUntil } from '../../image/local/qemu/lab/wait.ts';
 import type { Machine } from '../../image/local/qemu/machine/machine.ts';
 import type { SystemStatus } from '../../runtime/admin/protocol.ts';
-import { previousRelease } from '../../runtime/base/previous-release.ts';
+import { previousVersion } from '../../runtime/base/previous-version.ts';
 import { protocol } from '../../runtime/base/protocol.ts';
 import { version } from '../../runtime/base/version.ts';
 import { copyOperatorKey } from '../kubectl-command.ts';
@@ -37,7 +37,7 @@ function untilSystem(machine: Machine, wanted: string, state: SystemStatus['stat
 }
 
 t.test('the database loses no row', { ...needsHistory, timeout }, async (t) => {
-  const old = await buildRelease(releasedCommits[previousRelease], recipe);
+  const old = await buildRelease(releasedCommits[previousVersion], recipe);
   const out = path.dirname((await stageImage(recipe)).file);
   const update = path.join(out, readBuildReport(out).files.update);
   const lab = stageLab(t, old, { memoryMebibytes: 1024 });
@@ -92,7 +92,7 @@ t.test('the database loses no row', { ...needsHistory, timeout }, async (t) => {
   await install(first);
   await untilSystem(first, version, 'trial');
   await useUpTries(first);
-  t.has(await untilSystem(first, previousRelease, 'good'), { other: { version, state: 'failed' } });
+  t.has(await untilSystem(first, previousVersion, 'good'), { other: { version, state: 'failed' } });
   await expectRows('after the fallback');
 
   await Promise.all([

@@ -4,7 +4,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { type AgentAddress, askAgent } from '../admin/client.ts';
 import type { ValidParams } from '../admin/methods.ts';
 import { messageOf } from '../base/message-of.ts';
-import { previousRelease } from '../base/previous-release.ts';
+import { previousVersion } from '../base/previous-version.ts';
 import {
   operatorDirectory,
   operatorFingerprint,
@@ -54,7 +54,7 @@ async function settleIssued(
   if (revokesIssued && !areRevoked)
     return {
       answer,
-      failure: `${name} is removed, but nothing else is revoked, because a machine runs Trivet ${previousRelease}. That version records no issuers, so look through trivet operators, trivet kubeconfig --list and trivet token list, and end what ${name} has issued.`,
+      failure: `${name} is removed, but nothing else is revoked, because a machine runs Trivet ${previousVersion}. That version records no issuers, so look through trivet operators, trivet kubeconfig --list and trivet token list, and end what ${name} has issued.`,
     };
   const unknown = answer.colleagues.filter(({ user, issuedBy }) => user !== null && issuedBy === undefined);
   if (unknown.length > 0)

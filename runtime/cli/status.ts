@@ -2,7 +2,7 @@
 
 import { type AdminClient, connectAdmin } from '../admin/client.ts';
 import type { ClusterStatus, NodeRole, NodeStatus } from '../admin/protocol.ts';
-import { trivetOf } from '../base/previous-release.ts';
+import { trivetOf } from '../base/previous-version.ts';
 import { serverAddresses } from '../peers/node-addresses.ts';
 import { formatProblems } from './problem-lines.ts';
 import { formatSinglePoints, type ShownStatus, withSinglePoints } from './single-points.ts';

@@ -2,7 +2,7 @@
 
 import type { FileHandle } from 'node:fs/promises';
 import { type AgentAddress, askAgent, isAdminError } from '../admin/client.ts';
-import { previousRelease, previousReleaseMethod, protocolOf } from '../base/previous-release.ts';
+import { previousVersion, previousVersionMethod, protocolOf } from '../base/previous-version.ts';
 import { protocol } from '../base/protocol.ts';
 import { isCopiesPart } from '../machine/updates/copies/copy-format.ts';
 import { readUnverified } from '../machine/updates/open-update.ts';
@@ -15,17 +15,17 @@ export async function requireStep(file: string, handle: FileHandle, agent: Agent
     return buffer.subarray(0, bytesRead);
   };
   const update = await readUnverified({ read, close: async () => {} }).catch(() => null);
-  // This part shows that the update is newer than the previous release, also in a patch or an encrypted file.
+  // This part shows that the update is newer than the previous version, also in a patch or an encrypted file.
   if (!update?.manifest.parts.some(isCopiesPart)) return;
   // The update may be the repair of an agent that cannot answer.
   const status = await askAgent(agent, 'status').catch(() => null);
   if (status?.self.state !== 'member' || protocolOf(status) >= protocol) return;
-  const isTooOld = await askAgent(agent, previousReleaseMethod, {}, { timeoutMilliseconds: 5_000 }).then(
+  const isTooOld = await askAgent(agent, previousVersionMethod, {}, { timeoutMilliseconds: 5_000 }).then(
     () => false,
     (error: unknown) => isAdminError(error) && error.reason === 'unknownMethod',
   );
   if (!isTooOld) return;
   throw new CommandError(
-    `The update ${file} was not installed. This site runs a Trivet before ${previousRelease}. First install a version that was built with Trivet ${previousRelease} on all of its machines (docs/upgrading.md).`,
+    `The update ${file} was not installed. This site runs a Trivet before ${previousVersion}. First install a version that was built with Trivet ${previousVersion} on all of its machines (docs/upgrading.md).`,
   );
 }

@@ -1,7 +1,7 @@
 /** Moves or names the claims of a machine, for `remove-node`, `leave`, `reset` and `uninstall`. */
 import { type AdminClient, AdminError } from '../admin/client.ts';
 import type { ClusterStatus } from '../admin/protocol.ts';
-import { protocolOf } from '../base/previous-release.ts';
+import { protocolOf } from '../base/previous-version.ts';
 import { isHistoryClaim } from '../components/monitoring/names.ts';
 import type { VolumeView } from '../components/volumes/volume-view.ts';
 import { CommandError } from './words/command-error.ts';

@@ -6,7 +6,7 @@
 import type { Empty, ValidParams } from '../admin/methods.ts';
 import type { ApiKeysAnswer, AuthorityAnswer, ClusterStatus } from '../admin/protocol.ts';
 import { clearInterval, dateNow, monotonicNow, setInterval } from '../base/host/time.ts';
-import { statusForPreviousRelease } from '../base/previous-release.ts';
+import { statusForPreviousVersion } from '../base/previous-version.ts';
 import type { Problem } from '../base/problems/problem.ts';
 import { problemOf } from '../base/problems/problem.ts';
 import { listedProblems } from '../base/problems/sentences.ts';
@@ -32,6 +32,7 @@ import {
   rotateApiKeys,
 } from './keys/api-key-rotation.ts';
 import { makeApiKeys, proxyName } from './keys/api-keys.ts';
+import { KubernetesDuty } from './kubernetes-version/version-duty.ts';
 import type { MemberContext } from './member-context.ts';
 import { readFeatures, switchFeaturesOn } from './members/features.ts';
 import { Liveness } from './members/liveness.ts';
@@ -54,7 +55,6 @@ import { RangesDuty } from './network/ranges-duty.ts';
 import { overdueEventsDuty } from './overdue-events.ts';
 import { readRecord } from './own-records.ts';
 import { foundingEdition, keepMark, putMark, readEdition } from './previous-records.ts';
-import { ReleaseDuty } from './release/release-duty.ts';
 import { hearOwnSettings, partsFor, readSettings } from './settings.ts';
 import { TeamDuty } from './team/team-duty.ts';
 import { adoptKeys, foundingRecords } from './vouchers/handler.ts';
@@ -94,7 +94,7 @@ export class LeaderDuties {
   readonly #roleKeeper: RoleKeeper;
   readonly #status: StatusObserver;
   readonly #ranges: RangesDuty;
-  readonly #release: ReleaseDuty;
+  readonly #release: KubernetesDuty;
   readonly team: TeamDuty;
   readonly #duties: DutyRound;
   /**
@@ -131,7 +131,7 @@ export class LeaderDuties {
     const { ownReport, objects } = options;
     const sources = { context, book: this.#book, ownReport, objects };
     this.team = new TeamDuty(context, this.#book);
-    this.#release = new ReleaseDuty(sources);
+    this.#release = new KubernetesDuty(sources);
     this.#ranges = new RangesDuty({ ...sources, beforeFirstStart: () => this.#release.begin() });
     this.#duties = new DutyRound(this.#listDuties(), context.log);
     this.#roles = new DutyRound(
@@ -273,7 +273,7 @@ export class LeaderDuties {
       Math.max(migrated, oldestProtocol),
       ...status.nodes.flatMap((node) => node.protocol ?? []),
     );
-    return { ...status, protocol: lowest, ...statusForPreviousRelease };
+    return { ...status, protocol: lowest, ...statusForPreviousVersion };
   }
 
   async #round(): Promise<void> {

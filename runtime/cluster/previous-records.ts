@@ -1,12 +1,12 @@
-/** Reads and writes the own keys of `base/previous-release.ts`. */
+/** Reads and writes the own keys of `base/previous-version.ts`. */
 
 import {
   editionName,
   lastEdition,
   parseEdition,
-  previousReleaseMark,
+  previousVersionMark,
   protocolOfReport,
-} from '../base/previous-release.ts';
+} from '../base/previous-version.ts';
 import { oldestProtocol } from '../base/protocol.ts';
 import type { PutOperation } from '../datastore/state-machine/model.ts';
 import type { StateView } from '../datastore/state-machine/reading.ts';
@@ -27,7 +27,7 @@ export function foundingEdition(view: StateView): readonly PutOperation[] {
   return [{ operation: 'put', key: editionKey, value: Buffer.from(String(lastEdition)) }];
 }
 
-const markKey = Buffer.from(ownPrefix + previousReleaseMark);
+const markKey = Buffer.from(ownPrefix + previousVersionMark);
 
 export const putMark: PutOperation = { operation: 'put', key: markKey, value: Uint8Array.of(1) };
 

@@ -8,7 +8,7 @@ import { hash } from 'node:crypto';
 import type { BackgroundFiles } from '../base/files/background-files.ts';
 import { readTextIfPresent } from '../base/files/durable.ts';
 import type { Log } from '../base/logging/log.ts';
-import { editionName, parseEdition } from '../base/previous-release.ts';
+import { editionName, parseEdition } from '../base/previous-version.ts';
 import {
   type ConfigInForce,
   joinParts,
@@ -32,7 +32,7 @@ export interface SettingsKeeper {
    * leader.
    */
   hear(text: string, part?: SharedPart): void;
-  /** Takes the edition of the cluster's defaults (`base/previous-release.ts`). */
+  /** Takes the edition of the cluster's defaults (`base/previous-version.ts`). */
   hearEdition(edition: number): void;
   /** Identifies the text of a part that this node has. */
   digestOf(part: SharedPart): string;

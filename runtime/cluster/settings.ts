@@ -6,7 +6,7 @@
 
 import type { ValidParams } from '../admin/methods.ts';
 import type { SettingsAnswer } from '../admin/protocol.ts';
-import { explainEndedRelease } from '../base/kubernetes-release.ts';
+import { explainEndedKubernetes } from '../base/kubernetes-version.ts';
 import { addonsSchema } from '../config/addons/schema.ts';
 import {
   addonOfKey,
@@ -71,7 +71,7 @@ export async function serveSettings(
 /** Returns a known release as text. Throws `RpcError` if Trivet no longer serves it. */
 function releaseToSet<Value>(value: Value): Value | string {
   const release = partialConfigSchema.safeParse(treeOf('api.version', value)).data?.api?.version;
-  const ended = explainEndedRelease(release);
+  const ended = explainEndedKubernetes(release);
   if (ended !== null) throw new RpcError('invalid', ended);
   return release ?? value;
 }

@@ -6,7 +6,7 @@
 import type * as z from 'zod';
 import { overlap, readAddressRange } from '../base/cluster-network.ts';
 import { isInRange } from '../base/ip-address.ts';
-import { explainEndedRelease } from '../base/kubernetes-release.ts';
+import { explainEndedKubernetes } from '../base/kubernetes-version.ts';
 import { poolOf } from './addons/address-pool.ts';
 import type { partialConfigSchema } from './schema.ts';
 import type { FieldPath } from './yaml-faults.ts';
@@ -37,7 +37,7 @@ export function findConflicts(config: PartialConfig): readonly Conflict[] {
 }
 
 function releaseConflicts({ api }: PartialConfig): Conflict[] {
-  const message = explainEndedRelease(api?.version)?.slice(0, -1);
+  const message = explainEndedKubernetes(api?.version)?.slice(0, -1);
   return message === undefined ? [] : [{ path: ['api', 'version'], message }];
 }
 

@@ -1,6 +1,6 @@
 /** The whole configuration of a running node, which changes with the cluster's settings. Pure. */
 
-import { firstEditionDefaults, lastEdition } from '../base/previous-release.ts';
+import { firstEditionDefaults, lastEdition } from '../base/previous-version.ts';
 import { type ConfigInForce, overlaySettings, type Settings, settableFields } from './cluster-settings.ts';
 import { emptyTeam, permanentOperators, type Team, teamOf } from './team.ts';
 

@@ -6,7 +6,7 @@
 import { isIP } from 'node:net';
 import * as z from 'zod';
 import { minDiskMegabytes, minMemoryMegabytes } from '../base/container-needs.ts';
-import { minorOf, servedRelease } from '../base/kubernetes-release.ts';
+import { minorOf, servedKubernetes } from '../base/kubernetes-version.ts';
 import { validateFloatingAddress } from './addons/address-pool.ts';
 import { addonsSchema } from './addons/schema.ts';
 import { frontProxySchema, oidcSchema } from './api-authentication-schema.ts';
@@ -276,16 +276,16 @@ const apiSchema = z.strictObject({
     .default(true)
     .describe('Whether this node serves the Kubernetes API and can run its controllers.'),
   // Without quotes, YAML reads a release as a number. An ended release must not stop an agent, so only the
-  // builder and the commands refuse it (`explainEndedRelease`).
+  // builder and the commands refuse it (`explainEndedKubernetes`).
   version: z
-    .union([z.string(), z.number()], `must be ${servedRelease}`)
+    .union([z.string(), z.number()], `must be ${servedKubernetes}`)
     .transform(String)
     .refine(
-      (given) => /^1\.\d\d$/.test(given) && minorOf(given) <= minorOf(servedRelease),
-      `must be ${servedRelease}`,
+      (given) => /^1\.\d\d$/.test(given) && minorOf(given) <= minorOf(servedKubernetes),
+      `must be ${servedKubernetes}`,
     )
     .optional()
-    .describe(`The version of Kubernetes. Trivet serves only ${servedRelease}, which is the default.`),
+    .describe(`The version of Kubernetes. Trivet serves only ${servedKubernetes}, which is the default.`),
   address: z.string().default('::').describe('The address to listen on for clients of the Kubernetes API.'),
   port: z
     .int()

@@ -31,7 +31,7 @@ export function findObstaclesInStore(config: Config, store: Store): Promise<stri
 }
 
 async function findObstacles(site: StoredSite): Promise<string> {
-  // The other obstacles understand only the data of the previous release.
+  // The other obstacles understand only the data of the previous version.
   const findings = [...(await siteTooOld(site))];
   if (findings.length === 0) for (const obstacle of obstacles) findings.push(...(await obstacle(site)));
   if (findings.length === 0) return '';

@@ -1,5 +1,5 @@
 /** The leader's duty to migrate the cluster's own records. */
-import { protocolOfReport } from '../base/previous-release.ts';
+import { protocolOfReport } from '../base/previous-version.ts';
 import { protocol } from '../base/protocol.ts';
 import type { MemberContext } from '../cluster/member-context.ts';
 import type { Report } from '../cluster/members/reports.ts';

@@ -4,7 +4,7 @@
  */
 
 import path from 'node:path';
-import { servedRelease } from '../../../runtime/base/kubernetes-release.ts';
+import { servedKubernetes } from '../../../runtime/base/kubernetes-version.ts';
 import { withStandIns } from '../../../runtime/components/manifests/apply/generated/declarations.ts';
 import { formsOf } from '../../../runtime/components/manifests/objects/forms.ts';
 import { unsetKeptFields } from '../../../runtime/components/manifests/plan/kept-fields.ts';
@@ -115,7 +115,7 @@ export async function resolveApplication(
     (await import('./check-manifests.ts')).checkManifests(forms, own, (name) => !!addons[name]?.enabled);
   if (manifests.length > 0 && options.codeKey !== undefined) {
     const objects = formatList(forms.map(({ object }) => object));
-    await checkUnlessPassed(context, [options.codeKey, servedRelease, addons, objects], check);
+    await checkUnlessPassed(context, [options.codeKey, servedKubernetes, addons, objects], check);
   } else if (manifests.length > 0) await check(context);
   requireNone(faults, file);
   const removals =

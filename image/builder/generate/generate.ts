@@ -8,7 +8,7 @@ import { globSync } from 'node:fs';
 import { cp, mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { fullVersion, servedRelease } from '../../../runtime/base/kubernetes-release.ts';
+import { fullVersion, servedKubernetes } from '../../../runtime/base/kubernetes-version.ts';
 import { openApiIndexFile, typesFile } from '../../../runtime/kubernetes/api/schemas/generated-files.ts';
 import {
   encodeSwagger,
@@ -131,7 +131,7 @@ async function makeFiles(cache: Cache, offline: boolean, output: string): Promis
   await mkdir(path.join(output, 'types'));
   await cp(sources.copyright, path.join(output, copyrightFile), { dereference: true });
   const write: Write = (name, data) => writeFile(path.join(output, name), data);
-  const packages = await readRelease(servedRelease, ofDebian, sources.clientModels);
+  const packages = await readRelease(servedKubernetes, ofDebian, sources.clientModels);
   await write(typesFile, writeTypesFile(packages, fullVersion));
   await writeOpenApi(write, swaggerOf(packages, before), sources.go);
   for (const [name, text] of writeTypeScript(packages)) await write(path.join('types', name), text);

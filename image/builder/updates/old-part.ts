@@ -14,7 +14,7 @@ const blockBytes = 4096;
  * The range at the expected offset is preferred. Another range is chosen only if its lead in matching blocks
  * is greater than this number.
  */
-const strayBlocks = 16;
+const toleratedBlocks = 16;
 
 export interface OldRange {
   readonly offset: number;
@@ -99,7 +99,7 @@ function chooseMiddle(oldOffsets: readonly number[], usual: number): number {
   const sorted = oldOffsets.toSorted((a, b) => a - b);
   const countFrom = (start: number): number =>
     sorted.filter((offset) => offset >= start && offset < start + maxRangeBytes).length;
-  let [best, bestCount] = [usual, countFrom(usual - maxRangeBytes / 2) + strayBlocks];
+  let [best, bestCount] = [usual, countFrom(usual - maxRangeBytes / 2) + toleratedBlocks];
   for (let first = 0, end = 0; first < sorted.length; first += 1) {
     while (end < sorted.length && sorted[end]! < sorted[first]! + maxRangeBytes) end += 1;
     if (end - first <= bestCount) continue;

@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
-import { explainEndedRelease } from '../../../runtime/base/kubernetes-release.ts';
+import { explainEndedKubernetes } from '../../../runtime/base/kubernetes-version.ts';
 import { parseCheckedYaml } from '../../../runtime/config/checked-yaml.ts';
 import { explainUnknown, type Settings, settableFields } from '../../../runtime/config/cluster-settings.ts';
 import { hasOnlyComments } from '../../../runtime/config/read-yaml.ts';
@@ -41,7 +41,7 @@ function readSettings(text: string, file: string): Settings {
     const unknown = explainUnknown(key);
     if (unknown !== null) throw refuseText(file, unknown, lineOf(key.split('.')));
   }
-  const ended = explainEndedRelease(value.api?.version);
+  const ended = explainEndedKubernetes(value.api?.version);
   if (ended !== null) throw refuseText(file, ended, lineOf(['api', 'version']));
   if (value.api?.version) settings['api.version'] = value.api.version;
   for (const [name, all] of Object.entries(value.addons ?? {})) {

@@ -1,6 +1,6 @@
 /** Decides what the next index of a channel contains. Pure. */
 
-import { protocolOf } from '../../../runtime/base/previous-release.ts';
+import { protocolOf } from '../../../runtime/base/previous-version.ts';
 import { compareVersions } from '../../../runtime/base/version-order.ts';
 import type { ChannelIndex, VersionEntry } from '../../../runtime/machine/updates/source/channel-index.ts';
 import type { WaveRollout } from '../../../runtime/machine/updates/source/wave-rollout.ts';

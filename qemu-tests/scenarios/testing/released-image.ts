@@ -15,7 +15,7 @@ import {
 import { makeUpdateDisk } from '../../../image/local/qemu/lab/update-disk.ts';
 import { type BootImage, openImage } from '../../../image/local/qemu/machine/image.ts';
 import type { MachineOptions } from '../../../image/local/qemu/machine/machine.ts';
-import { previousRelease } from '../../../runtime/base/previous-release.ts';
+import { previousVersion } from '../../../runtime/base/previous-version.ts';
 import { waitForSystem } from '../../rollback/cell.ts';
 import { imageOf, installUpdate, makeMachine, type Subject } from '../../rollback/subject.ts';
 import { buildRecipe, readBuildReport } from '../../trivet-command.ts';
@@ -60,7 +60,7 @@ export async function updateToPrevious(
   subject: Subject,
   options: Pick<MachineOptions, 'copyOfDisk' | 'firmwareStrings'>,
 ): Promise<string> {
-  const { file } = await buildRelease(releasedCommits[previousRelease], subject.first.recipe);
+  const { file } = await buildRelease(releasedCommits[previousVersion], subject.first.recipe);
   const updateDisk = path.join(subject.directory, 'previous-update.raw');
   await makeUpdateDisk(file.replace(/raw$/, 'update'), updateDisk);
   const image = imageOf(await installUpdate({ ...subject, updateDisk }, options));
@@ -73,7 +73,7 @@ export async function updateToPrevious(
   await waitForSystem(
     machine,
     'it is good',
-    ({ version, state }) => version === previousRelease && state === 'good',
+    ({ version, state }) => version === previousVersion && state === 'good',
   );
   // The leader notices the end of a trial within ten seconds.
   await pause(30_000);

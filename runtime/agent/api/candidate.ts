@@ -1,14 +1,14 @@
 /** This process as a candidate for the leases of controllers and components. */
 
 import { randomUUID } from '../../base/host/random.ts';
-import { electionFeature } from '../../base/previous-release.ts';
+import { electionFeature } from '../../base/previous-version.ts';
 import type { NodeServices } from '../../components/component.ts';
 import { type ExclusiveLease, openExclusiveLease } from '../../datastore/exclusive-lease.ts';
 import { candidateIdentity, isLostHolder } from './candidate-identity.ts';
 
 export interface Candidate {
   readonly identity: string;
-  readonly claimOf: (name: string) => ExclusiveLease;
+  readonly lockOf: (name: string) => ExclusiveLease;
 }
 
 const maxScale = 5;
@@ -20,7 +20,7 @@ export function openCandidate({ store, members, credentials, config }: NodeServi
   const scale = Math.min(maxScale, Math.ceil(config().datastore.electionMilliseconds / 1_000));
   return {
     identity,
-    claimOf: (name) => {
+    lockOf: (name) => {
       const lease = openExclusiveLease({ store, name, identity, isLost, scale });
       return { ...lease, hold: async () => (members.hasFeature(electionFeature) ? lease.hold() : 'taken') };
     },

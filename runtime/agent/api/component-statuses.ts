@@ -11,20 +11,20 @@ export interface ComponentsOptions {
   /** Rejects while the store does not answer. */
   readonly askStore: () => Promise<void>;
   /** The datastore leases that decide which node runs a component. */
-  readonly claims: Readonly<Record<'controllers' | 'workloads', Pick<ExclusiveLease, 'isHeld'>>>;
+  readonly locks: Readonly<Record<'controllers' | 'workloads', Pick<ExclusiveLease, 'isHeld'>>>;
 }
 
-export function componentStatuses({ askStore, claims }: ComponentsOptions): SpecialHandlers {
-  const runs = (claim: Pick<ExclusiveLease, 'isHeld'>, work: string) => async () => {
+export function componentStatuses({ askStore, locks }: ComponentsOptions): SpecialHandlers {
+  const runs = (lock: Pick<ExclusiveLease, 'isHeld'>, work: string) => async () => {
     // The Lease object is renewed too rarely to show within seconds whether its holder still runs.
-    if (!(await claim.isHeld()))
+    if (!(await lock.isHeld()))
       throw new Error(`no node runs ${work} now: another one takes over in seconds`);
   };
   return {
     '/componentstatuses': serveComponentStatuses([
       // The controllers of workloads and the scheduler share a lease (start-workloads.ts).
-      { name: 'scheduler', run: runs(claims.workloads, 'the scheduler') },
-      { name: 'controller-manager', run: runs(claims.controllers, 'the controller manager') },
+      { name: 'scheduler', run: runs(locks.workloads, 'the scheduler') },
+      { name: 'controller-manager', run: runs(locks.controllers, 'the controller manager') },
       { name: 'etcd-0', run: askStore },
     ]),
   };

@@ -1,6 +1,6 @@
 import t, { type Test } from 'tap';
 import { createLog } from '../../base/logging/log.ts';
-import { fakeClaims } from '../../kubernetes/controllers/testing/fake-claims.ts';
+import { fakeLocks } from '../../kubernetes/controllers/testing/fake-locks.ts';
 import { openCluster } from '../../kubernetes/controllers/testing/open-cluster.ts';
 import { fakeClock, settle } from '../../testing/fake-clock.ts';
 import { electWith, type ReadSettings } from './elect.ts';
@@ -13,8 +13,8 @@ const storedAs =
 async function leads(t: Test, name: string, readSettings: ReadSettings): Promise<boolean> {
   const { server } = await openCluster(t);
   const clock = fakeClock();
-  const claim = { ...fakeClaims(clock)('a'), isHeld: async () => true };
-  const candidate = { identity: 'a', claimOf: () => claim };
+  const lock = { ...fakeLocks(clock)('a'), isHeld: async () => true };
+  const candidate = { identity: 'a', lockOf: () => lock };
   const asked = Promise.withResolvers<void>();
   const elect = electWith({ server, clock, log: createLog(() => {}) }, candidate, () => {
     asked.resolve();

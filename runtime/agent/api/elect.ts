@@ -21,12 +21,12 @@ const hearingMilliseconds = 10_000;
 /** Each term gets informers of its own, so that a disabled component keeps no objects in memory. */
 export function electWith(
   { server, clock, log }: Pick<NodeServices, 'server' | 'clock' | 'log'>,
-  { identity, claimOf }: Candidate,
+  { identity, lockOf }: Candidate,
   readSettings: ReadSettings,
 ): Elect {
   const common = { clock, log, random: randomFraction };
   return (name, lead, signal) => {
-    const claim = claimOf(name);
+    const lock = lockOf(name);
     const leadTerm = async (term: Term): Promise<void> => {
       // A returning node has its old settings, and would create again what `trivet disable` has removed.
       if (await isDisabledAddon(name, readSettings)) await pause(clock, hearingMilliseconds, term.signal);
@@ -43,7 +43,7 @@ export function electWith(
       signal,
       client: clientAs({ server }, masterUser),
       lease: { namespace: 'kube-system', name: `trivet-${name}` },
-      claim,
+      lock,
       lead: leadTerm,
     });
   };

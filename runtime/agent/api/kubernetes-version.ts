@@ -2,11 +2,11 @@
  * The answer to `/version`. Clients use the minor version to decide which features they can use.
  * (k8s.io/apimachinery/pkg/version)
  */
-import { fullVersion, servedRelease } from '../../base/kubernetes-release.ts';
+import { fullVersion, servedKubernetes } from '../../base/kubernetes-version.ts';
 import { commit, version } from '../../base/version.ts';
 
 export function kubernetesVersion(): Readonly<Record<string, string>> {
-  const [major = '', minor = ''] = servedRelease.split('.');
+  const [major = '', minor = ''] = servedKubernetes.split('.');
   const hash = commit();
   return {
     major,

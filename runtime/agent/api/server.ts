@@ -83,8 +83,8 @@ export function openServer(components: NodeComponents, keys: () => ApiKeys, serv
     onUnreachable: (name) => void reportFailure(name),
   });
   const connections = openConnections(components, kinds, openMetricPages(components, queues.metrics));
-  const { claimOf } = candidate;
-  const claims = { controllers: claimOf('controllers'), workloads: claimOf('workloads') };
+  const { lockOf } = candidate;
+  const locks = { controllers: lockOf('controllers'), workloads: lockOf('workloads') };
   const onFault: ApiServerOptions['onFault'] = (error, { method, path }) => {
     const fault = error instanceof Error ? error.stack : String(error);
     log.error(
@@ -112,7 +112,7 @@ export function openServer(components: NodeComponents, keys: () => ApiKeys, serv
     special: {
       ...access.special,
       ...subresources,
-      ...componentStatuses({ askStore: () => askStore(store), claims }),
+      ...componentStatuses({ askStore: () => askStore(store), locks }),
     },
     serving,
     aggregation: withMetricsApi(aggregation, { registry, client, isOnline: members.isOnline }),
@@ -151,7 +151,7 @@ export function openServer(components: NodeComponents, keys: () => ApiKeys, serv
     storage,
     access,
     aggregation,
-    claims,
+    locks,
     meterOf: queues.meterOf,
     warnings: middleware.warnings,
     close,

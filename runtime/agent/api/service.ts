@@ -93,7 +93,7 @@ export function openApiService(options: ApiServiceOptions): ApiService {
 
 /** Returns a function that stops them. */
 function startAllControllers(api: OpenServer, options: ApiServiceOptions): () => Promise<unknown> {
-  const { server, storage, claims, meterOf } = api;
+  const { server, storage, locks, meterOf } = api;
   const { components, cluster, loadMilliseconds } = options;
   const { config, credentials, members, ranges, clock, log } = components.services;
   const { identity } = components.candidate;
@@ -109,7 +109,7 @@ function startAllControllers(api: OpenServer, options: ApiServiceOptions): () =>
   const controllers = startControllers({
     ...common,
     ...api.aggregation.forControllers,
-    claim: claims.controllers,
+    lock: locks.controllers,
     rootCa: () => credentials().caCertificate,
     kubernetesService: () => members.service(config().api.port),
     serviceRange: () => ranges().services,
@@ -119,7 +119,7 @@ function startAllControllers(api: OpenServer, options: ApiServiceOptions): () =>
   });
   const workloads = startWorkloads({
     ...common,
-    claim: claims.workloads,
+    lock: locks.workloads,
     isTimeAgreed: members.isTimeAgreed,
     podRange: () => ranges().pods,
     runMore: (context, tracked) => components.runner.leadWorkloads(context, tracked),

@@ -1,5 +1,5 @@
-/** The answer for `trivet upgrade-kubernetes`: what the next release of Kubernetes treats more strictly. */
-import { servedRelease } from '../../base/kubernetes-release.ts';
+/** The answer for `trivet upgrade-kubernetes`: what the next version of Kubernetes treats more strictly. */
+import { servedKubernetes } from '../../base/kubernetes-version.ts';
 
 export interface UpgradeCheck {
   readonly current: string;
@@ -11,5 +11,5 @@ export interface UpgradeCheck {
 
 /** This version has only one release. */
 export function checkUpgrade(): UpgradeCheck {
-  return { current: servedRelease, newest: servedRelease, findings: [], omitted: 0 };
+  return { current: servedKubernetes, newest: servedKubernetes, findings: [], omitted: 0 };
 }

@@ -14,10 +14,10 @@ import type { Identity } from '../../cluster/identity.ts';
 import { keptByRecovery } from '../../cluster/kept-records.ts';
 import { type ApiKeys, apiKeysKey, apiKeysRecord } from '../../cluster/keys/api-keys.ts';
 import { createSealingKey, readSealingKey } from '../../cluster/keys/sealing-key.ts';
+import { kubernetesKey } from '../../cluster/kubernetes-version/version-record.ts';
 import { type Membership, saveMembership } from '../../cluster/members/membership.ts';
 import { encodePredecessors, predecessorsKey, systemPrefix } from '../../cluster/members/roster.ts';
 import { rangesToKeep } from '../../cluster/network/ranges-record.ts';
-import { releaseKey } from '../../cluster/release/release-record.ts';
 import type { Voucher } from '../../cluster/vouchers/format/voucher.ts';
 import { vouchersToKeep } from '../../cluster/vouchers/records.ts';
 import { realDependencies } from '../../datastore/clock.ts';
@@ -76,7 +76,7 @@ export function prepareRenewal(
       ...sealed,
       ...vouchersToKeep(old),
       ...rangesToKeep(old),
-      ...[old.get(releaseKey) ?? []].flat(),
+      ...[old.get(kubernetesKey) ?? []].flat(),
       ...carryOver(old),
     ],
     configuration: { voters: [self], outgoing: [], learners: [] },

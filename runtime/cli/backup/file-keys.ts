@@ -5,7 +5,7 @@ import path from 'node:path';
 import { Decrypter, Encrypter } from 'age-encryption';
 import { type AgentAddress, isAdminError } from '../../admin/client.ts';
 import type { AdminResult } from '../../admin/methods.ts';
-import { hasPreviousBackups } from '../../base/previous-release.ts';
+import { hasPreviousBackups } from '../../base/previous-version.ts';
 import type { AgeKeys, ReadingKeys } from '../../cluster/backup/age.ts';
 import { type BackupHeader, openOperatorKeys } from '../../cluster/backup/backup-file.ts';
 import type { FileRecipients } from '../../cluster/backup/methods.ts';
@@ -90,7 +90,7 @@ function forLocalCluster(header: BackupHeader, keys: string): Encryption {
   return { header: { ...header, operatorKeys }, encryptFor, opensWith: own.file };
 }
 
-/** For the backup before an update from the previous release. */
+/** For the backup before an update from the previous version. */
 function ownKeyOf(input: Input, clusterName: string): FileRecipients {
   const remote = remoteOf(input);
   const own =

@@ -1,6 +1,6 @@
 /** `trivet restore --namespace` brings back the objects and claims of one namespace, in a running site. */
 import type { AdminClient } from '../../admin/client.ts';
-import { hasPreviousBackups, previousRelease } from '../../base/previous-release.ts';
+import { hasPreviousBackups, previousVersion } from '../../base/previous-version.ts';
 import type { OpenBackup } from '../../cluster/backup/backup-file.ts';
 import type { NamespaceSource } from '../../cluster/backup/methods.ts';
 import type { Repository } from '../../cluster/backup/repository.ts';
@@ -42,7 +42,7 @@ export async function restoreNamespace(
   const planned = await client.request('restore.namespace', { ...choices, source, isPlan: true }, noLimit);
   if (hasPreviousBackups(planned) && !choices.withAccess)
     throw new CommandError(
-      `The node runs version ${previousRelease}, which also brings withdrawn rights back: update it, or add --with-access.`,
+      `The node runs version ${previousVersion}, which also brings withdrawn rights back: update it, or add --with-access.`,
     );
   const plan = [backupItem(planned), ...planned.plan];
   if (!showPlan(input, plan)) return;

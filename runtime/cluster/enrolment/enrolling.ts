@@ -5,7 +5,7 @@
 
 import type * as z from 'zod';
 import { monotonicNow, setTimeout } from '../../base/host/time.ts';
-import { protocolOf } from '../../base/previous-release.ts';
+import { protocolOf } from '../../base/previous-version.ts';
 import { oldestProtocol } from '../../base/protocol.ts';
 import { formatEndpoint } from '../../peers/endpoint.ts';
 import { RpcError } from '../../peers/rpc.ts';

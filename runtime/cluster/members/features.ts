@@ -6,7 +6,7 @@
 
 import * as z from 'zod';
 import { monotonicNow } from '../../base/host/time.ts';
-import { protocolOfReport } from '../../base/previous-release.ts';
+import { protocolOfReport } from '../../base/previous-version.ts';
 import { oldestProtocol } from '../../base/protocol.ts';
 import { defineRecord } from '../../base/records/record.ts';
 import type { StateView } from '../../datastore/state-machine/reading.ts';

@@ -13,15 +13,15 @@ import {
   setTimeout,
 } from '../../base/host/time.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { reportForPreviousRelease } from '../../base/previous-release.ts';
+import { reportForPreviousVersion } from '../../base/previous-version.ts';
 import { protocol } from '../../base/protocol.ts';
 import { version as trivetVersion } from '../../base/version.ts';
 import { ownHosts } from '../../peers/own-hosts.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import type { NodeId } from '../../raft/types.ts';
+import { kubernetesFeature } from '../kubernetes-version/version-record.ts';
 import type { MemberContext } from '../member-context.ts';
 import { machineNetworks } from '../network/machine-networks.ts';
-import { releaseFeature } from '../release/release-record.ts';
 import { furtherParts } from '../settings-keeper.ts';
 import { CutOffWatch } from './cut-off.ts';
 import { knownFeatures } from './features.ts';
@@ -118,11 +118,11 @@ export class Reporter {
       problem: this.#lastWords ?? disk?.text ?? null,
       ...(disk?.isFull && { isDiskFull: true }),
       stores: this.#lastWords === null && (disk?.stores ?? true),
-      features: [...knownFeatures, releaseFeature],
+      features: [...knownFeatures, kubernetesFeature],
       isOnTrial: this.#context.isOnTrial(),
       ...Object.fromEntries(furtherParts.map((part) => [part, this.#context.settings.digestOf(part)])),
       operators: this.#context.settings.now.base.operators,
-      ...reportForPreviousRelease,
+      ...reportForPreviousVersion,
       wallClock: dateNow(),
       clock: this.#context.clock.now(),
     };

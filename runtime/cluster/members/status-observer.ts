@@ -3,7 +3,7 @@
 import type { ClusterStatus, NodeStatus } from '../../admin/protocol.ts';
 import { derived } from '../../base/derived.ts';
 import { dateNow, monotonicNow } from '../../base/host/time.ts';
-import { previousRelease, protocolOfReport } from '../../base/previous-release.ts';
+import { previousVersion, protocolOfReport } from '../../base/previous-version.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { problemIf, problemOf, reportedBy } from '../../base/problems/problem.ts';
 import { oldestProtocol } from '../../base/protocol.ts';
@@ -108,7 +108,7 @@ export class StatusObserver {
     return this.#roster().flatMap(({ id, name }) => {
       const report = this.#observer.reportOf(id);
       if (id === this.#context.identity.id || report === null) return [];
-      const step = protocolOfReport(report) < oldestProtocol ? `${previousRelease} first` : version;
+      const step = protocolOfReport(report) < oldestProtocol ? `${previousVersion} first` : version;
       const outdated = `${name} runs a version of Trivet that is too old for this cluster: it holds no data and gets no pods until it is updated. Update it to Trivet ${step}.`;
       return [
         ...problemIf('MemberUnfit', `Node ${name}`, report.problem && `${name}: ${report.problem}`),

@@ -8,7 +8,7 @@ import * as z from 'zod';
 import { readTextIfPresent, writeFileDurablySoon } from '../../base/files/durable.ts';
 import { clearTimeout, setTimeout } from '../../base/host/time.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { recordingForPreviousRelease } from '../../base/previous-release.ts';
+import { recordingForPreviousVersion } from '../../base/previous-version.ts';
 import { defineRecord } from '../../base/records/record.ts';
 import { within } from '../../base/within.ts';
 import type { KubeconfigRow } from '../../config/team.ts';
@@ -60,7 +60,7 @@ export class KubeconfigRecorder {
   /** Throws `RpcError`. */
   async record(row: KubeconfigRow): Promise<RecordAnswer & { isListed: boolean }> {
     try {
-      const asking = this.#askLeader({ row, ...recordingForPreviousRelease }).then((result) => ({ result }));
+      const asking = this.#askLeader({ row, ...recordingForPreviousVersion }).then((result) => ({ result }));
       const reply = await within(this.#patienceMilliseconds, asking);
       if (reply === null) throw new RpcError('unavailable', 'The leader does not answer.');
       return { ...recordAnswer.parse(reply.result), isListed: true };
@@ -90,7 +90,7 @@ export class KubeconfigRecorder {
 
   async #sendPending(): Promise<void> {
     for (const row of this.#pending) {
-      const isDecided = await this.#askLeader({ row, ...recordingForPreviousRelease }).then(
+      const isDecided = await this.#askLeader({ row, ...recordingForPreviousVersion }).then(
         () => true,
         (error: unknown) => hasCode(error, 'refused'),
       );

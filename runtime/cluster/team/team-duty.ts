@@ -5,7 +5,7 @@
 
 import type { ValidParams } from '../../admin/methods.ts';
 import { dateNow, monotonicNow, sleep } from '../../base/host/time.ts';
-import { protocolOfReport, teamForPreviousRelease } from '../../base/previous-release.ts';
+import { protocolOfReport, teamForPreviousVersion } from '../../base/previous-version.ts';
 import type { Operator } from '../../config/operators-schema.ts';
 import { maxTeamCharacters, type TeamRecord, teamOf, teamRecord } from '../../config/team.ts';
 import { RpcError } from '../../peers/rpc.ts';
@@ -193,7 +193,7 @@ export class TeamDuty {
       ),
       revokedKubeconfigs: record.revokedKubeconfigs ?? [],
       waitingFor: record.serial === 0 ? [] : this.#behind().map(({ name }) => name),
-      ...teamForPreviousRelease,
+      ...teamForPreviousVersion,
     };
   }
 

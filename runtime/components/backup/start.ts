@@ -5,7 +5,7 @@ import { pause } from '../../base/clock.ts';
 import { existsSync } from '../../base/host/files.ts';
 import { setInterval } from '../../base/host/time.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { volumeMarks } from '../../base/previous-release.ts';
+import { volumeMarks } from '../../base/previous-version.ts';
 import { listedProblems } from '../../base/problems/sentences.ts';
 import { repeat } from '../../base/repeat.ts';
 import { repositorySchema } from '../../cluster/backup/repository.ts';

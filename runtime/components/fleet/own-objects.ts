@@ -17,7 +17,7 @@ export const recordRef = refIn(resources.configMaps, keySecretName);
 const acceptedSchema = configurationSchema.omit({ manifests: true }).extend({
   signingKey: z.string(),
   origin: z.string().optional(),
-  /** The revisions that name the trial, and the runs of Jobs (`orders/plan-lineage.ts`). */
+  /** The revisions that name the trial, and the runs of Jobs (`orders/plan-revisions.ts`). */
   lineage: z.object({ release: z.int(), runs: z.int() }).optional(),
 });
 /** The last accepted configuration. */

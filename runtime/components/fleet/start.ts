@@ -7,7 +7,7 @@ import path from 'node:path';
 import { readBootId } from '../../base/boot-id.ts';
 import { timeOf } from '../../base/clock.ts';
 import { readDiskSpace } from '../../base/files/disk-space.ts';
-import { fleetMarks } from '../../base/previous-release.ts';
+import { fleetMarks } from '../../base/previous-version.ts';
 import type { ProblemCode } from '../../base/problems/catalogue.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { headed, problemOf } from '../../base/problems/problem.ts';

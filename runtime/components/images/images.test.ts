@@ -21,8 +21,8 @@ import { fakeClock } from '../../testing/fake-clock.ts';
 import { until } from '../../testing/until.ts';
 import { callNode } from '../runner/node-calls.ts';
 import { blobOf, listParts, ownArchitecture } from './manifest.ts';
-import { Claims, claimMilliseconds } from './peers/claims.ts';
 import { fetchBlob, fetchBlobs, findHolders } from './peers/fetch-blobs.ts';
+import { Reservations, reservationMilliseconds } from './peers/reservations.ts';
 import { openThrottle } from './peers/throttle.ts';
 import { gatherLayers } from './pulls/prepare-pull.ts';
 import { siteSource } from './pulls/site-source.ts';
@@ -123,11 +123,11 @@ t.test('a later node fetches loaded images, and deletes only what is no longer n
 t.test('one pull downloads a layer, and only pulls from its registry get it', async (t) => {
   const image = await upload();
   const [events, adopted]: [string[], unknown[]] = [[], []];
-  const gather = (site: ImageSite, claim: DisposableStack) =>
+  const gather = (site: ImageSite, reservation: DisposableStack) =>
     gatherLayers(
       site,
       { image: 'x.test/app', signal, tell: ({ reason }) => events.push(reason) },
-      { missing: [image.layer], claim, adopt: async () => adopted.push(site.nodeName()) },
+      { missing: [image.layer], reservation, adopt: async () => adopted.push(site.nodeName()) },
     );
   using first = new DisposableStack();
   using second = new DisposableStack();
@@ -154,12 +154,12 @@ t.test('a call ends with its signal, even if the API hangs', async (t) => {
   await Promise.all([t.rejects(call, /late/), t.rejects(copy, /late/)]);
 });
 
-t.test('a claim is whole, and ends if its node is lost', async (t) => {
-  const claims = new Claims();
-  t.ok(claims.claim('1', ['x'], 0));
-  t.notOk(claims.claim('2', ['x', 'y'], 1));
-  t.ok(claims.claim('3', ['y'], 1));
-  t.ok(claims.claim('2', ['x'], claimMilliseconds));
+t.test('a reservation is whole, and ends if its node is lost', async (t) => {
+  const reservations = new Reservations();
+  t.ok(reservations.reserve('1', ['x'], 0));
+  t.notOk(reservations.reserve('2', ['x', 'y'], 1));
+  t.ok(reservations.reserve('3', ['y'], 1));
+  t.ok(reservations.reserve('2', ['x'], reservationMilliseconds));
 });
 
 t.test('transfers share one rate', async (t) => {

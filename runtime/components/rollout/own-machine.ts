@@ -7,7 +7,7 @@ import { backoff } from '../../base/backoff.ts';
 import { type Clock, pause } from '../../base/clock.ts';
 import type { Log } from '../../base/logging/log.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { heldFile, previousSystemFacts } from '../../base/previous-release.ts';
+import { heldFile, previousSystemFacts } from '../../base/previous-version.ts';
 import { repeat, Trigger } from '../../base/repeat.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';

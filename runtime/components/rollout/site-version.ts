@@ -6,7 +6,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { SystemStatus } from '../../admin/protocol.ts';
-import { protocolOf } from '../../base/previous-release.ts';
+import { protocolOf } from '../../base/previous-version.ts';
 import { compareVersions } from '../../base/version-order.ts';
 import { type Copy, chooseCopy } from '../../machine/updates/copies/copy-format.ts';
 import { highestProtocol } from '../../machine/updates/require-compatible.ts';

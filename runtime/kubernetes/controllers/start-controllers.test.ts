@@ -2,7 +2,7 @@ import t from 'tap';
 import { ApiError } from '../api/status.ts';
 import { jsonAnswer } from '../apiserver/http/plain-answers.ts';
 import { resources } from '../client/object-ref.ts';
-import { fakeClaims } from './testing/fake-claims.ts';
+import { fakeLocks } from './testing/fake-locks.ts';
 import { namespaceOf, runControllers } from './testing/open-cluster.ts';
 import { clock, openVirtualCluster, until } from './testing/virtual-time.ts';
 
@@ -73,9 +73,9 @@ t.test('startControllers fills a new namespace, and restores deleted or changed 
 t.test('startControllers runs the controllers on one node at a time', async (t) => {
   const cluster = await openVirtualCluster(t);
   const { client } = cluster;
-  const claimOf = fakeClaims(cluster.clock);
-  const one = runControllers(t, cluster, { identity: 'one', claim: claimOf('one') });
-  const two = runControllers(t, cluster, { identity: 'two', claim: claimOf('two') });
+  const lockOf = fakeLocks(cluster.clock);
+  const one = runControllers(t, cluster, { identity: 'one', lock: lockOf('one') });
+  const two = runControllers(t, cluster, { identity: 'two', lock: lockOf('two') });
   const first = await until('one of the nodes leads', async () =>
     [one, two].find(({ isLeading }) => isLeading()),
   );

@@ -9,7 +9,7 @@ import type { ApiServer } from '../apiserver/http/api-server.ts';
 import type { QueueMeter } from '../apiserver/metrics/queue-metrics.ts';
 import type { ControllerContext } from '../client/controller-context.ts';
 import { trackWrites } from '../client/machinery/last-writes.ts';
-import { type Claim, standForLeader, type Term } from '../client/machinery/leader.ts';
+import { type LeaseLock, standForLeader, type Term } from '../client/machinery/leader.ts';
 import { letUrgentGoFirst, type UrgentFirstOptions } from '../client/machinery/urgent-first.ts';
 import { clientAs, masterUser, openContext } from '../client/open-context.ts';
 import { type CheckPolicy, runPolicyChecks } from './admission-policies/check-policies.ts';
@@ -49,7 +49,7 @@ export interface ControllersOptions extends UrgentFirstOptions {
   readonly server: Pick<ApiServer, 'handleAs'>;
   readonly log: Log;
   /** The datastore lease that decides which node runs these controllers. */
-  readonly claim: Claim;
+  readonly lock: LeaseLock;
   /** Identifies this process, as `NAME_UUID`. A restarted node needs a new UUID. */
   readonly identity: string;
   /** The service of the API; null while the cluster's members are unknown. */
@@ -137,7 +137,7 @@ export function startControllers(options: ControllersOptions): Controllers {
     await standForLeader({
       client,
       lease,
-      claim: options.claim,
+      lock: options.lock,
       identity,
       clock,
       random,

@@ -1,19 +1,19 @@
 import t from 'tap';
 import { resources } from '../client/object-ref.ts';
-import { fakeClaims } from './testing/fake-claims.ts';
+import { fakeLocks } from './testing/fake-locks.ts';
 import { runControllers, runWorkloads } from './testing/open-cluster.ts';
 import { clock, openVirtualCluster, until } from './testing/virtual-time.ts';
 
 t.test('startWorkloads runs the controllers and `runMore` on one node at a time', async (t) => {
   const cluster = await openVirtualCluster(t);
   runControllers(t, cluster, { identity: 'old' });
-  const claimOf = fakeClaims(clock);
+  const lockOf = fakeLocks(clock);
   const running = new Set<string>();
   const nodes = ['one', 'two'].map((identity) => {
-    const claim = claimOf(identity);
+    const lock = lockOf(identity);
     return runWorkloads(t, cluster, {
       identity,
-      claim,
+      lock,
       runMore: ({ signal }) => {
         running.add(identity);
         signal.addEventListener('abort', () => running.delete(identity));

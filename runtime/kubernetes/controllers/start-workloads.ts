@@ -11,7 +11,7 @@ import type { QueueMeter } from '../apiserver/metrics/queue-metrics.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import type { ControllerContext } from '../client/controller-context.ts';
 import { trackWrites } from '../client/machinery/last-writes.ts';
-import { type Claim, standForLeader, type Term } from '../client/machinery/leader.ts';
+import { type LeaseLock, standForLeader, type Term } from '../client/machinery/leader.ts';
 import { letUrgentGoFirst, type UrgentFirstOptions } from '../client/machinery/urgent-first.ts';
 import { resources } from '../client/object-ref.ts';
 import { type ClientOptions, clientAs, masterUser, openContext } from '../client/open-context.ts';
@@ -37,7 +37,7 @@ export interface WorkloadsOptions extends ClientOptions, UrgentFirstOptions {
   /** The members of the cluster; null while they are unknown. */
   readonly members?: () => readonly Member[] | null;
   /** The datastore lease that decides which node runs these controllers. */
-  readonly claim: Claim;
+  readonly lock: LeaseLock;
   /** The range of addresses for all pods, such as `10.42.0.0/16`. Null while the cluster has none. */
   readonly podRange: () => string | null;
   /** Identifies this process, as `NAME_UUID`. A restarted node needs a new UUID. */
@@ -62,7 +62,7 @@ const lease = { namespace: 'kube-system', name: 'trivet-workloads' };
 const retryMilliseconds = 500;
 
 export function startWorkloads(options: WorkloadsOptions): Controllers {
-  const { clock = realClock, random = randomFraction, log, identity, claim, runMore } = options;
+  const { clock = realClock, random = randomFraction, log, identity, lock, runMore } = options;
   const stopping = new AbortController();
   const client = clientAs(options, masterUser);
   let leading = false;
@@ -101,7 +101,7 @@ export function startWorkloads(options: WorkloadsOptions): Controllers {
     }
   };
   const { signal } = stopping;
-  const done = standForLeader({ client, lease, claim, identity, clock, random, log, lead, signal });
+  const done = standForLeader({ client, lease, lock, identity, clock, random, log, lead, signal });
   return {
     isLeading: () => leading,
     stop: async () => {

@@ -6,7 +6,7 @@ import { kernelImagesOf } from './boot-state.ts';
 import { type Device, otherSlot } from './device.ts';
 import { isStartable, readOsRelease } from './kernel-image.ts';
 
-/** Formats that this version writes by itself. Add a name here when the previous release cannot follow. */
+/** Formats that this version writes by itself. Add a name here when the previous version cannot follow. */
 const ownFormats = ['state-2'];
 /** Formats that are in use only if the cluster has switched on the feature with this name. */
 export const featureFormats: readonly string[] = ['leader-leases', 'kubernetes-1.32', 'kubernetes-1.36'];

@@ -1,7 +1,7 @@
 /** Finds out what an update must be compatible with (`require-compatible.ts`). */
 import { askAgent } from '../../admin/client.ts';
 import { readTextIfPresent } from '../../base/files/durable.ts';
-import { protocolOf } from '../../base/previous-release.ts';
+import { protocolOf } from '../../base/previous-version.ts';
 import { protocol } from '../../base/protocol.ts';
 import { featureFormats } from './data-formats.ts';
 import { hasFileSlots } from './device.ts';

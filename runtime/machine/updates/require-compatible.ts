@@ -2,7 +2,7 @@
  * Refuses an update that this machine or its site could not run, before the other slot is overwritten. The
  * facts are lines of the kernel image's os-release, because the manifest's schema allows no new fields.
  */
-import { protocolOf } from '../../base/previous-release.ts';
+import { protocolOf } from '../../base/previous-version.ts';
 import { oldestProtocol, protocol } from '../../base/protocol.ts';
 import { missingFormats } from './data-formats.ts';
 import { partOf } from './format.ts';

@@ -1,8 +1,8 @@
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
+import { kubernetesFeature } from '../../cluster/kubernetes-version/version-record.ts';
 import { knownFeatures } from '../../cluster/members/features.ts';
-import { releaseFeature } from '../../cluster/release/release-record.ts';
 import { stateFormat } from '../../datastore/state-machine/tables.ts';
 import { markGood, writeEnvironment } from './boot-partition.ts';
 import { entriesDirectory, readBootState } from './boot-state.ts';
@@ -93,7 +93,7 @@ t.test('explainUnreadableData compares the other slot with the formats in use', 
 });
 
 t.test('data-formats.ts lists every feature, and the format of the datastore', async (t) => {
-  t.strictSame(featureFormats.toSorted(), [...knownFeatures, 'kubernetes-1.32', releaseFeature].sort());
+  t.strictSame(featureFormats.toSorted(), [...knownFeatures, 'kubernetes-1.32', kubernetesFeature].sort());
   t.match(formatsLine, new RegExp(`\\bstate-${stateFormat}\\b`));
 });
 

@@ -2,7 +2,7 @@
  * A cluster that began with 0.1.0 or 0.2.0 has two other defaults than later ones. They become settings,
  * because a changed default would cut its pods off without a trial.
  */
-import { firstEditionDefaults, lastEdition } from '../../base/previous-release.ts';
+import { firstEditionDefaults, lastEdition } from '../../base/previous-version.ts';
 import { editionKey, readEdition } from '../../cluster/previous-records.ts';
 import { readSettings, settingsKeyOf } from '../../cluster/settings.ts';
 import { encodeSettings, parseSettings } from '../../config/cluster-settings.ts';

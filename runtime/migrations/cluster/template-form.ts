@@ -2,7 +2,7 @@
  * Rewrites the templates that Kubernetes 1.32 stored with `creationTimestamp: null`. It writes past the API,
  * so no webhook and no default can change a template, the generation stays, and no pod restarts.
  */
-import { hasTemplateTimestamp } from '../../base/previous-release.ts';
+import { hasTemplateTimestamp } from '../../base/previous-version.ts';
 import type { KeyValue } from '../../datastore/state-machine/model.ts';
 import type { Store } from '../../datastore/store.ts';
 import { decodeFromStore, encodeForStore } from '../../kubernetes/api/objects/object-bytes.ts';

@@ -1,7 +1,7 @@
-/** Gives today's state of a rollout to the decisions of the previous release, from the clone's history. */
+/** Gives today's state of a rollout to the decisions of the previous version, from the clone's history. */
 
 import t from 'tap';
-import { previousSystemFacts } from '../../base/previous-release.ts';
+import { previousSystemFacts } from '../../base/previous-version.ts';
 import { systemAnnotation } from '../../components/nodes/system-facts.ts';
 import { currentLeader, type Leader, type ModelSite } from '../../components/rollout/testing/model-site.ts';
 import { failuresAtAnyStep } from '../../components/rollout/testing/play-rollout.ts';

@@ -1,8 +1,8 @@
 import t from 'tap';
-import { previousRelease } from '../../base/previous-release.ts';
+import { previousVersion } from '../../base/previous-version.ts';
 import { version } from '../../base/version.ts';
+import { kubernetesFeature } from '../../cluster/kubernetes-version/version-record.ts';
 import { knownFeatures, leaderLeases } from '../../cluster/members/features.ts';
-import { releaseFeature } from '../../cluster/release/release-record.ts';
 import { realClock } from '../../datastore/clock.ts';
 import { EtcdStore } from '../../datastore/etcd/etcd-store.ts';
 import type { Store } from '../../datastore/store.ts';
@@ -15,7 +15,7 @@ t.setTimeout(600_000);
 
 const text = new TextEncoder();
 const prefix = 'written/';
-const releasedFeatures: readonly string[] = [leaderLeases, releaseFeature];
+const releasedFeatures: readonly string[] = [leaderLeases, kubernetesFeature];
 
 /** Starts one client that writes keys one at a time, and one that watches them. `stop` ends both clients. */
 function startClients(store: Store) {
@@ -118,7 +118,7 @@ t.test('members of the previous release can be upgraded and downgraded while cli
     await node.stop('SIGTERM');
     node.runBy(to);
     node.start();
-    const expected = to === undefined ? version : previousRelease;
+    const expected = to === undefined ? version : previousVersion;
     await until(title, async () => (await versionOf(node)).startsWith(expected));
     await untilHighlyAvailable([node]);
     const hashes = await hashesOf(nodes);

@@ -1,7 +1,7 @@
 /** Runs `helm template` for one chart, as an installation or as an upgrade. */
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { fullVersion } from '../../../../runtime/base/kubernetes-release.ts';
+import { fullVersion } from '../../../../runtime/base/kubernetes-version.ts';
 import type {
   Manifest,
   ParsedManifest,

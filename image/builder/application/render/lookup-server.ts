@@ -6,7 +6,7 @@ import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { fullVersion } from '../../../../runtime/base/kubernetes-release.ts';
+import { fullVersion } from '../../../../runtime/base/kubernetes-version.ts';
 import type { Manifest } from '../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import type { ApiKind } from '../api-kinds.ts';
 

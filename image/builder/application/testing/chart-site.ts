@@ -6,7 +6,7 @@ import path from 'node:path';
 import { promisify } from 'node:util';
 import type { Test } from 'tap';
 import { realClock } from '../../../../runtime/base/clock.ts';
-import { fullVersion } from '../../../../runtime/base/kubernetes-release.ts';
+import { fullVersion } from '../../../../runtime/base/kubernetes-version.ts';
 import { createLog } from '../../../../runtime/base/logging/log.ts';
 import { signLasting } from '../../../../runtime/components/certificates/lasting-certificate.ts';
 import { imageInventory } from '../../../../runtime/components/manifests/apply/inventory.ts';

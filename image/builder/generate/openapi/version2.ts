@@ -2,7 +2,7 @@
  * Makes the OpenAPI v2 document. The definitions come from the model, except those of types such as Time and
  * Quantity, which come from the document of Kubernetes 1.30.
  */
-import { fullVersion } from '../../../../runtime/base/kubernetes-release.ts';
+import { fullVersion } from '../../../../runtime/base/kubernetes-version.ts';
 import { builtInGroupVersions } from '../../../../runtime/kubernetes/apiserver/resources/built-in.ts';
 import type { Definitions } from './definitions.ts';
 import type { GroupVersionKind, Schema, Swagger } from './document.ts';

@@ -37,9 +37,9 @@ import { lockBucket } from '../publish/bucket-lock.ts';
 import { nameSites } from '../publish/guards.ts';
 import { readRollout, writeRollout } from '../waves/stored-rollout.ts';
 import { keysOf } from './fleet-trust.ts';
+import { resumeMove } from './missed-moves.ts';
 import { adoptHandovers, forwardSites, refuseOtherMoves } from './other-checkouts.ts';
 import type { OwnKey } from './own-key.ts';
-import { resumeMove } from './stray-sites.ts';
 
 export interface Survey {
   readonly site: SiteEntry;

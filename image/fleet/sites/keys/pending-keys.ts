@@ -4,7 +4,7 @@ import { serialOf } from '../../../../runtime/components/fleet/format/trust.ts';
 import { isOutdated, updateAdvice } from '../../reports/outdated-sites.ts';
 import type { Fleet, SiteEntry } from '../fleet-directory.ts';
 import { handoverOf, trustOf } from './fleet-trust.ts';
-import { explainStray } from './stray-sites.ts';
+import { explainMissedMove } from './missed-moves.ts';
 
 export interface Pending {
   /** `info` is advice for a site that works as intended. */
@@ -19,8 +19,8 @@ export interface Pending {
 export function pendingKeysOf(fleet: Fleet): (site: SiteEntry, report: Report | null) => readonly Pending[] {
   const serial = serialOf(trustOf(fleet));
   return (site, report) => {
-    const stray = explainStray(fleet, site);
-    if (stray !== null) return [{ severity: 'warning', text: stray, isCutOff: true }];
+    const missedMove = explainMissedMove(fleet, site);
+    if (missedMove !== null) return [{ severity: 'warning', text: missedMove, isCutOff: true }];
     if (isOutdated(report)) return [{ severity: 'warning', text: updateAdvice }];
     if ((report?.keys?.serial ?? 0) > serial || hasLaterHandover(fleet, site, report))
       return [

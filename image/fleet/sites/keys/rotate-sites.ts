@@ -13,9 +13,9 @@ import { type Fleet, openNextBucket, type SiteEntry } from '../fleet-directory.t
 import { type FleetAccess, nextNumber } from '../order-files.ts';
 import { type Change, describeSites, type Survey } from './change-keys.ts';
 import { handoverOf, keysOf } from './fleet-trust.ts';
+import { explainMissedMove, rememberBuckets } from './missed-moves.ts';
 import { writeRotationFiles } from './rotation-files.ts';
 import { describePins, pinFirstMachines } from './settle-keys.ts';
-import { explainStray, rememberBuckets } from './stray-sites.ts';
 
 export interface NewCredentials {
   /** By site. Null for random ones. */
@@ -39,7 +39,7 @@ export function rotateSites(rotation: Rotation): Change {
     const groups = Map.groupBy(
       surveys,
       (survey) =>
-        (isByHand ? null : explainStray(access.fleet, survey.site)) ?? findObstacle(survey, rotation),
+        (isByHand ? null : explainMissedMove(access.fleet, survey.site)) ?? findObstacle(survey, rotation),
     );
     const sitesOf = (text: string | null) => (groups.get(text) ?? []).map(({ site }) => site);
     const skipped = [...groups.keys()].flatMap((text) =>

@@ -11,8 +11,8 @@ import { type Fleet, openBucket, type SiteEntry } from '../fleet-directory.ts';
 import { findUnmovedImages } from '../images/check-delivery.ts';
 import { type Change, describeSites, type Survey } from './change-keys.ts';
 import { handoverOf, keysOf } from './fleet-trust.ts';
+import { explainMissedMove, formerBucketOf, rememberBuckets } from './missed-moves.ts';
 import { hasConfirmed } from './pending-keys.ts';
-import { explainStray, rememberBuckets, strayBucketOf } from './stray-sites.ts';
 
 /** `trivet fleet keys sync` */
 export const settleKeys: Change = async (access, surveys) => {
@@ -27,7 +27,7 @@ export const settleKeys: Change = async (access, surveys) => {
     ...describeSites(confirmed, 'The rotation is finished.'),
     ...confirmed.flatMap(describeObsolete),
     ...surveys.flatMap(({ site }) => {
-      const text = explainStray(fleet, site);
+      const text = explainMissedMove(fleet, site);
       return text === null ? [] : describeSites([site], text);
     }),
   ];
@@ -37,7 +37,7 @@ export const settleKeys: Change = async (access, surveys) => {
     if (keys.move) Object.assign(keys, { move: 'moved', bucket: fleet.nextBucket?.address });
   }
   const { bucket, nextBucket } = fleet;
-  const sites = fleet.sites.filter((site) => !strayBucketOf(fleet, site));
+  const sites = fleet.sites.filter((site) => !formerBucketOf(fleet, site));
   if (nextBucket === undefined || sites.some(({ keys }) => keys?.move !== 'moved')) return lines;
   const unmoved = await findUnmovedImages(access);
   const advice = `Keep ${bucket.address}: copy its folder images to the new bucket, and repeat this command.`;

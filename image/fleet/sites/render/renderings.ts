@@ -3,7 +3,7 @@
  * sites share it.
  */
 import { hash } from 'node:crypto';
-import { servedRelease } from '../../../../runtime/base/kubernetes-release.ts';
+import { servedKubernetes } from '../../../../runtime/base/kubernetes-version.ts';
 import { titleOf } from '../../../../runtime/components/manifests/objects/references.ts';
 import type {
   Manifest,
@@ -72,7 +72,7 @@ export class Renderings implements Disposable {
   async #ofChart(release: Omit<Release, 'asHelm'>): Promise<Omit<RenderedChart, 'pin'>> {
     const { chart, secrets, earlier, place, neighbours } = release;
     const kindsOf = (all: Rendering) => kindsWith(all.map(({ object }) => object));
-    const key = keyOf([chart, secrets, servedRelease, earlier.length > 0 && kindsOf(earlier), neighbours]);
+    const key = keyOf([chart, secrets, servedKubernetes, earlier.length > 0 && kindsOf(earlier), neighbours]);
     const manifests = await this.#once(key, async () => {
       const { renderChart } = await import('../../../builder/application/render/render-chart.ts');
       const source = JSON.stringify([chart.repository, chart.chart, chart.version]);

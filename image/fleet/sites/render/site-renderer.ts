@@ -66,9 +66,9 @@ export class SiteRenderer implements Disposable {
   readonly #secrets: OwnerSecrets;
   readonly #imagesFor: ReturnType<typeof openImageChoice>;
   readonly #pins: Pins;
-  /** The served release of Kubernetes is global, so sites take turns. */
+  /** The served version of Kubernetes is global, so sites take turns. */
   readonly #inTurn = oneAtATime();
-  /** By the release of Kubernetes. */
+  /** By the version of Kubernetes. */
   #dryApi: Promise<DryApi | null> | undefined;
   /** Hashes of the objects, and of the whole applications, that have been checked. */
   readonly #checked = new Set<string>();

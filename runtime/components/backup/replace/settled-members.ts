@@ -1,6 +1,6 @@
 /** Keeps replacements and copies of volumes from beginning while a member may restart for a rollback. */
 
-import { volumeMarks } from '../../../base/previous-release.ts';
+import { volumeMarks } from '../../../base/previous-version.ts';
 import { retry } from '../../../base/repeat.ts';
 import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
 import { readSystemStatus } from '../../../machine/updates/status.ts';

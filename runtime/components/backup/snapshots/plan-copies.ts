@@ -1,7 +1,7 @@
 /** Checks that claims can be copied into others, and finds room for the copies. It changes nothing. */
 
 import { randomUUID } from '../../../base/host/random.ts';
-import { hasDirectCopies } from '../../../base/previous-release.ts';
+import { hasDirectCopies } from '../../../base/previous-version.ts';
 import type { ClaimObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { keyOf, splitKey } from '../../../kubernetes/client/object-ref.ts';
 import { isBegun, optOutAdvice } from '../../../kubernetes/controllers/volumes/copy-marks.ts';

@@ -5,7 +5,7 @@
 
 import type { KeyObject } from 'node:crypto';
 import * as z from 'zod';
-import { fleetMarks } from '../../../base/previous-release.ts';
+import { fleetMarks } from '../../../base/previous-version.ts';
 import { isSignedBy, open, seal } from './envelope.ts';
 import { keyStateSchema } from './handover.ts';
 import type { ReaderKey } from './keys.ts';

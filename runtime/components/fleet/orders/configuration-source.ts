@@ -12,7 +12,7 @@ import { maxOrderNumber, serialOf } from '../format/trust.ts';
 import type { SiteAccess } from '../keys/site.ts';
 import { type Accepted, openAccepted, readAccepted } from '../own-objects.ts';
 import { fetchOrder } from './fetch-order.ts';
-import { planLineage } from './plan-lineage.ts';
+import { planRevisions } from './plan-revisions.ts';
 
 type Context = Pick<ControllerContext, 'log' | 'signal'>;
 
@@ -55,7 +55,7 @@ export class ConfigurationSource {
       );
     if (about.revision > known) {
       const store = openAccepted(this.#client);
-      const { lineage, manifests } = await planLineage(this.#client, await store.read(), fetched.content);
+      const { lineage, manifests } = await planRevisions(this.#client, await store.read(), fetched.content);
       await store.write(withKeys({ ...about, lineage }, key), gzipSync(manifests));
       this.#context.log.info({ signer: fetched.signer.name }, `accepted fleet revision ${about.revision}`);
     }

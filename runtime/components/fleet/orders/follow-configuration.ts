@@ -20,7 +20,7 @@ import { type Accepted, isAcceptedBy, openAccepted } from '../own-objects.ts';
 import type { SiteAccess } from '../site-identity.ts';
 import { applySettings } from './apply-settings.ts';
 import { ConfigurationSource } from './configuration-source.ts';
-import { readLineage } from './plan-lineage.ts';
+import { readRevisions } from './plan-revisions.ts';
 import { settingsInForce, triedSettings } from './tried-settings.ts';
 
 interface FollowOptions {
@@ -96,7 +96,7 @@ export class ConfigurationFollower {
     const inventories = async () => [imageInventory, ...(await reportedSources(client)).map(inventoryOf)];
     const whenReady = async () => {
       await this.#options.ready;
-      const { release, runs } = await readLineage(client, about);
+      const { release, runs } = await readRevisions(client, about);
       const origins = { origin: originOf(release), ...(runs !== release && { runOrigin: originOf(runs) }) };
       return await this.#options.images.admit({ ...list, ...origins }, about.images ?? []);
     };

@@ -1,8 +1,8 @@
 /** Collects the state of the site for its report. */
 
 import type { ClusterStatus } from '../../../admin/protocol.ts';
-import { servedRelease } from '../../../base/kubernetes-release.ts';
-import { protocolOf } from '../../../base/previous-release.ts';
+import { servedKubernetes } from '../../../base/kubernetes-version.ts';
+import { protocolOf } from '../../../base/previous-version.ts';
 import { redactProblem } from '../../../base/problems/problem.ts';
 import { oldestProtocol, protocol } from '../../../base/protocol.ts';
 import { addonSettings } from '../../../config/addons/list.ts';
@@ -29,7 +29,7 @@ import { parseLabels } from '../declaration.ts';
 import { originOf } from '../format/orders.ts';
 import type { Outcome, Report } from '../format/report.ts';
 import { joinKeyStates } from '../keys/machine-key.ts';
-import { readLineage } from '../orders/plan-lineage.ts';
+import { readRevisions } from '../orders/plan-revisions.ts';
 import { openAccepted, readRecord } from '../own-objects.ts';
 import { listImages, reportedProblems, type WatchedWorkloads } from './applications.ts';
 import { latestOutcome, type SiteState } from './plan-report.ts';
@@ -70,7 +70,7 @@ export async function observeMachines(
     isHighlyAvailable: own.highAvailability,
     keys: joinKeyStates(statuses.flatMap(({ keys }) => keys ?? [])),
     remoteAccess: joinRemoteAccess(statuses.map(({ remoteAccess }) => remoteAccess)),
-    kubernetes: servedRelease,
+    kubernetes: servedKubernetes,
     machines: own.nodes.map(({ id, name, role, online, version, trivet, isWitness }) => {
       const status = statuses.find(({ self }) => self.id === id);
       return {
@@ -108,7 +108,8 @@ export async function observeCluster(client: ApiClient, state: SiteState): Promi
   const { manifests, releases } = await readManifests(client);
   const { revision, problems } = await readRecord(client);
   const accepted = await openAccepted(client).about();
-  const release = accepted?.revision === revision ? (await readLineage(client, accepted)).release : revision;
+  const release =
+    accepted?.revision === revision ? (await readRevisions(client, accepted)).release : revision;
   const hasObjects = manifests.some(({ origin, isApplied }) => isApplied && origin === originOf(release));
   const isUnproven = releases.some(
     ({ origin, outcome }) => origin === originOf(release) && outcome !== 'passed',

@@ -1,6 +1,6 @@
 /** Makes sites and reports for tests. */
 import { randomBytes } from 'node:crypto';
-import { fleetMarks } from '../../../base/previous-release.ts';
+import { fleetMarks } from '../../../base/previous-version.ts';
 import { publicKeyOf } from '../../../machine/updates/source/signed-document.ts';
 import type { Labels } from '../declaration.ts';
 import { deriveReaderKey, deriveSigningKey } from '../format/keys.ts';

@@ -13,15 +13,15 @@ import type { ImageSite } from '../site.ts';
 import { readDocumentFile, sizeOfFile } from '../store/blob-store.ts';
 import { spareMargins } from '../store/keep-copies.ts';
 import type { ImageParts } from '../store/record.ts';
-import { Claims } from './claims.ts';
 import { fetchBlobs } from './fetch-blobs.ts';
+import { Reservations } from './reservations.ts';
 import { openThrottle } from './throttle.ts';
 
 const defaultMegabitsPerSecond = 200;
 
 export function servePeers(site: ImageSite): Readonly<Record<string, NodeCall>> {
   const { blobs, catalog, config, clock } = site;
-  const claims = new Claims();
+  const reservations = new Reservations();
   const throttle = openThrottle(
     clock,
     () => config().cluster.imageMegabitsPerSecond ?? defaultMegabitsPerSecond,
@@ -42,7 +42,7 @@ export function servePeers(site: ImageSite): Readonly<Record<string, NodeCall>> 
       };
     },
     'images.verify': ({ digest }) => blobs.verify(digest),
-    'images.claim': async ({ pull, keys }) => claims.claim(pull, keys, clock.now()),
+    'images.claim': async ({ pull, keys }) => reservations.reserve(pull, keys, clock.now()),
     'images.keep': async ({ blobs: wanted }, signal) => {
       for (const { digest } of wanted) blobs.hold(digest);
       await fetchBlobs(site, wanted, signal);

@@ -13,8 +13,8 @@ import { isReference, parseReference } from '../../../kubernetes/node/registries
 import { blobFile } from '../../../kubernetes/node/repair/engine-files.ts';
 import { importBlob } from '../../../kubernetes/node/repair/import-images.ts';
 import { type Blob, blobOf, distinct, totalBytes } from '../manifest.ts';
-import { claimLayers, claimMilliseconds } from '../peers/claims.ts';
 import { fetchBlob, findHolders } from '../peers/fetch-blobs.ts';
+import { reservationMilliseconds, reserveLayers } from '../peers/reservations.ts';
 import { type ImageSite, onlinePeers, sharingOf } from '../site.ts';
 import { readDocumentFile } from '../store/blob-store.ts';
 import { dropStaged, openImport } from './open-import.ts';
@@ -27,10 +27,10 @@ const maxLayers = 500;
 
 /** Never rejects. */
 export async function preparePull(site: ImageSite, request: PullRequest): Promise<PreparedPull> {
-  const [stack, claim] = [new AsyncDisposableStack(), new DisposableStack()];
+  const [stack, reservation] = [new AsyncDisposableStack(), new DisposableStack()];
   try {
     if (sharingOf(site) !== 'off' && onlinePeers(site).length > 0 && isReference(request.image))
-      await prepare(site, request, stack, claim);
+      await prepare(site, request, stack, reservation);
   } catch (error) {
     site.log.debug(
       { image: request.image, error: messageOf(error) },
@@ -38,9 +38,9 @@ export async function preparePull(site: ImageSite, request: PullRequest): Promis
     );
   }
   return {
-    onStall: () => claim.dispose(),
+    onStall: () => reservation.dispose(),
     [Symbol.asyncDispose]: async () => {
-      claim.dispose();
+      reservation.dispose();
       await stack.disposeAsync().catch(() => {});
     },
   };
@@ -50,7 +50,7 @@ async function prepare(
   site: ImageSite,
   request: PullRequest,
   stack: AsyncDisposableStack,
-  claim: DisposableStack,
+  reservation: DisposableStack,
 ) {
   const own = site.engine();
   if (own === null) return;
@@ -71,38 +71,39 @@ async function prepare(
   for (const bytes of documents) await unless('alreadyExists', api.write(blobOf(bytes).digest, bytes, {}));
   const adopt = (blob: Blob) => importBlob(api, engine, blob).finally(() => dropStaged(site, [blob]));
   const missing = distinct([manifest.config, ...manifest.layers]).filter(isMissing);
-  await gatherLayers(site, request, { missing, adopt, claim });
+  await gatherLayers(site, request, { missing, adopt, reservation });
 }
 
 interface Gathering {
   readonly missing: readonly Blob[];
   /** Moves a blob from the store to containerd. */
   readonly adopt: (blob: Blob) => Promise<unknown>;
-  /** Gets the end of the claim. */
-  readonly claim: DisposableStack;
+  /** Gets the end of the reservation. */
+  readonly reservation: DisposableStack;
 }
 
-/** Resolves when this pull has claimed the layers that no node has. Each layer is tried only once. */
+/** Resolves when this pull has reserved the layers that no node has. Each layer is tried only once. */
 export async function gatherLayers(
   site: ImageSite,
   { image, tell, signal }: Pick<PullRequest, 'image' | 'tell' | 'signal'>,
-  { missing, adopt, claim }: Gathering,
+  { missing, adopt, reservation }: Gathering,
 ): Promise<void> {
   const [{ host }, pull] = [parseReference(image), randomUUID()];
   const left = new Set(missing);
   const digests = () => [...left].map(({ digest }) => digest);
   const ask = () =>
-    claimLayers(
+    reserveLayers(
       site,
       pull,
       digests().map((digest) => `${host}@${digest}`),
     );
-  claim.defer(() => void claimLayers(site, pull, []));
-  for (let isClaimed = false; left.size > 0; isClaimed = true) {
+  reservation.defer(() => void reserveLayers(site, pull, []));
+  for (let isReserved = false; left.size > 0; isReserved = true) {
     const holdersOf = await findHolders(site, digests(), host);
     const offered = [...left].filter(({ digest }) => holdersOf(digest).length > 0);
-    if (isClaimed && offered.length === 0) return void claim.use(setInterval(ask, claimMilliseconds / 4));
-    if (isClaimed) await claimLayers(site, pull, []);
+    if (isReserved && offered.length === 0)
+      return void reservation.use(setInterval(ask, reservationMilliseconds / 4));
+    if (isReserved) await reserveLayers(site, pull, []);
     const message = `Copying ${(totalBytes(offered) / 1e6).toFixed(1)} MB of image "${image}" from nodes of this site`;
     if (offered.length > 0) tell({ type: 'Normal', reason: 'PullShared', message });
     for (const blob of offered) {

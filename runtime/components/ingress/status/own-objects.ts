@@ -1,5 +1,5 @@
 /** Plans the addon's own objects: its two classes, and its Services. Pure. */
-import { noExemptRoutes } from '../../../base/previous-release.ts';
+import { noExemptRoutes } from '../../../base/previous-version.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import type { Write } from '../../../kubernetes/client/writes.ts';
 import {

@@ -121,7 +121,7 @@ function openPart(client: ApiClient, inventory: string, id: string, index: numbe
   return openStoredList(client, `${trialRef(inventory).name}.${id}.${index}`, releasePartRecord);
 }
 
-export async function storeRelease(
+export async function storeKubernetesVersion(
   client: ApiClient,
   inventory: string,
   id: string,

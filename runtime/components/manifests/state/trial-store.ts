@@ -29,7 +29,7 @@ import {
   isOfLaterVersion,
   loadRelease,
   recordOf,
-  storeRelease,
+  storeKubernetesVersion,
   trialStateIn,
   writeTrial,
 } from './stored-trial.ts';
@@ -141,7 +141,10 @@ export class TrialStore {
     const earlier = (release.kept && (await loadRelease(client, inventory, release.kept.id))?.objects) ?? [];
     const all = new Map([...earlier, ...objects].map((one) => [titleOf(one), one]));
     const id = randomBytes(8).toString('hex');
-    await storeRelease(client, inventory, id, { origin: release.origin, objects: [...all.values()] });
+    await storeKubernetesVersion(client, inventory, id, {
+      origin: release.origin,
+      objects: [...all.values()],
+    });
     return { ...release, kept: { id, titles: [...all.keys()].slice(0, maxKeptTitles) } };
   }
 
@@ -167,7 +170,7 @@ export class TrialStore {
     if (before === null || !hasVerdicts || mustStore(before, state, checkpointSeconds)) {
       const [known, kept] = [idsOf(before), idsOf(state)];
       if (kept.includes(release.id) && !known.includes(release.id))
-        await storeRelease(client, inventory, release.id, list);
+        await storeKubernetesVersion(client, inventory, release.id, list);
       this.#object = await writeTrial(client, inventory, this.#object, state);
       this.#stored = state;
       this.#state = state;

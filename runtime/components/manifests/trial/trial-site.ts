@@ -1,7 +1,7 @@
 /** The parts of the agent that trials need besides the API's objects. */
 
 import { asOperator } from '../../../admin/as-operator.ts';
-import { hasDirectCopies } from '../../../base/previous-release.ts';
+import { hasDirectCopies } from '../../../base/previous-version.ts';
 import type { Problem } from '../../../base/problems/problem.ts';
 import { JobThread } from '../../../base/threads/job-thread.ts';
 import { faultsOfClaims } from '../../../cluster/backup/manifest.ts';

@@ -22,7 +22,7 @@ export interface MachineOptions {
   readonly isGood: (version: string) => boolean;
   /** Whether this version reaches the source. Default: all do. */
   readonly isConnected?: (version: string) => boolean;
-  /** Simulates other releases of Trivet. Default: all versions have today's protocol. */
+  /** Simulates other versions of Trivet. Default: all versions have today's protocol. */
   readonly protocolOf?: (version: string) => number;
   /** Called when the machine starts a version. */
   readonly onStart: (version: string) => void;

@@ -51,7 +51,7 @@ export async function followEntry(
       return writeLabel(entry.path, step.label);
     case 'offer':
       return await offer(node, here, entry, step.label);
-    case 'outbid':
+    case 'replaceOffer':
       requireUnused(node, entry);
       await client.update<unknown>(
         allVolumes,

@@ -25,7 +25,7 @@ export class DiskKeeper {
   #volumes: Informer | null = null;
   #dueMilliseconds = 0;
   #work: Promise<unknown> = Promise.resolve();
-  #lineage: string | null = null;
+  #clusterUid: string | null = null;
   #firstRevision: number | null = null;
   #found: readonly Entry[] = [];
 
@@ -69,15 +69,15 @@ export class DiskKeeper {
       this.#found = this.#found.filter(({ path }) => entries.some((entry) => entry.path === path));
       if (entries.length === 0) return;
       const system = { ...resources.namespaces, namespace: '', name: 'kube-system' };
-      this.#lineage ??= (await client.get(system)).metadata.uid ?? '';
+      this.#clusterUid ??= (await client.get(system)).metadata.uid ?? '';
       this.#firstRevision ??= Number((await client.list(allVolumes)).resourceVersion);
       const { lister } = await this.#informer(node);
       const ranks = [...entries.map(({ label }) => label), ...lister.all().map(rankOf)];
-      const generation = generationOf(this.#lineage, ranks);
+      const generation = generationOf(this.#clusterUid, ranks);
       const here = {
         node: name,
         clusterName,
-        lineage: this.#lineage,
+        lineage: this.#clusterUid,
         generation,
         revision: this.#firstRevision,
       };

@@ -23,7 +23,7 @@ export type EntryStep =
   | { readonly kind: 'take'; readonly volume: VolumeObject; readonly from: string }
   /** The node `from` has offered an older clone of these files. */
   | {
-      readonly kind: 'outbid';
+      readonly kind: 'replaceOffer';
       readonly volume: VolumeObject;
       readonly from: string;
       readonly label: VolumeLabel;
@@ -53,7 +53,7 @@ export function planEntry(entry: Entry, volume: VolumeObject | null, here: Place
   const isInherited =
     label?.state === 'claimed' && label.clusterName === here.clusterName && label.lineage !== here.lineage;
   if (isInherited && isOpenOffer(volume) && outranks(label, volume))
-    return { kind: 'outbid', volume, from, label };
+    return { kind: 'replaceOffer', volume, from, label };
   const isLatest =
     label === null || (label.state !== 'superseded' && (label.node === from || isLost(volume)));
   return isLatest ? { kind: 'take', volume, from } : mark('superseded');

@@ -4,7 +4,7 @@
  *   node runtime/kubernetes/apiserver/differences/differences-page.ts
  */
 import { writeFileSync } from 'node:fs';
-import { servedRelease } from '../../../base/kubernetes-release.ts';
+import { servedKubernetes } from '../../../base/kubernetes-version.ts';
 import { fieldTable } from './field-table.ts';
 import { namesIn } from './support.ts';
 import { unusedKinds } from './unused-kinds.ts';
@@ -14,7 +14,7 @@ export const pageFile = new URL('../../../../docs/differences.md', import.meta.u
 export function differencesPage(): string {
   return `# Differences from Kubernetes
 
-Trivet follows Kubernetes ${servedRelease}. This page lists the objects, fields and options that have less effect than they
+Trivet follows Kubernetes ${servedKubernetes}. This page lists the objects, fields and options that have less effect than they
 promise. The API answers them with a warning, which \`kubectl\` and Helm print. To check manifests in advance:
 
 \`\`\`

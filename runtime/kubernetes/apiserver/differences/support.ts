@@ -1,5 +1,5 @@
 /** The form of the table that says what Trivet does with each field. Pure. */
-import { servedRelease } from '../../../base/kubernetes-release.ts';
+import { servedKubernetes } from '../../../base/kubernetes-version.ts';
 import type { JsonObject, JsonValue } from '../../api/schemas/protobuf/json-value.ts';
 
 /** Names of fields, separated by white space. */
@@ -48,6 +48,6 @@ export const refusedInPods = {
 
 /** Describes fields of a feature that is off by default in Kubernetes. */
 export function featureOff(fields: FieldNames, feature: string, when?: Difference['when']): Difference {
-  const text = `has no effect, because the feature ${feature} is off, as by default in Kubernetes ${servedRelease}`;
+  const text = `has no effect, because the feature ${feature} is off, as by default in Kubernetes ${servedKubernetes}`;
   return { fields, text, ...(when && { when }) };
 }

@@ -3,7 +3,7 @@
  * another write changes the stored object meanwhile. (k8s.io/apiserver/pkg/registry/rest/update.go)
  */
 
-import { hasTemplateTimestamp } from '../../../base/previous-release.ts';
+import { hasTemplateTimestamp } from '../../../base/previous-version.ts';
 import { checkMetadata, checkMetadataUpdate } from '../../api/objects/metadata-rules.ts';
 import type { ApiObject, ObjectMetadata } from '../../api/objects/object-bytes.ts';
 import { isSameJson, type JsonObject, type JsonValue } from '../../api/schemas/protobuf/json-value.ts';

@@ -1,6 +1,6 @@
 /** Serves `/statusz` and `/flagz`: as text for people, or as an object if the client asks for that kind. */
 import { timeOf } from '../../../base/clock.ts';
-import { fullVersion, servedRelease } from '../../../base/kubernetes-release.ts';
+import { fullVersion, servedKubernetes } from '../../../base/kubernetes-version.ts';
 import type { HttpAnswer, HttpRequest } from './exchange.ts';
 import { rawJsonAnswer, textAnswer } from './plain-answers.ts';
 
@@ -31,7 +31,7 @@ function statusPage(all: readonly string[]) {
     startTime: timeOf(performance.timeOrigin),
     uptimeSeconds: Math.floor(process.uptime()),
     binaryVersion: fullVersion,
-    emulationVersion: servedRelease,
+    emulationVersion: servedKubernetes,
     paths: all.filter((path) => /^\/(\w+z|metrics|version)$/.test(path)),
   };
   const lines = Object.entries(fields).map(([name, value]) => `${name}: ${[value].flat().join(' ')}`);

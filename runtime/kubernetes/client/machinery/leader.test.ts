@@ -1,11 +1,11 @@
 import t, { type Test } from 'tap';
 import { createLog } from '../../../base/logging/log.ts';
 import { fakeClock, settle } from '../../../testing/fake-clock.ts';
-import { fakeClaims } from '../../controllers/testing/fake-claims.ts';
+import { fakeLocks } from '../../controllers/testing/fake-locks.ts';
 import { openCluster } from '../../controllers/testing/open-cluster.ts';
 import type { ApiClient } from '../api-client.ts';
 import { resources } from '../object-ref.ts';
-import { type Claim, standForLeader, type Term } from './leader.ts';
+import { type LeaseLock, standForLeader, type Term } from './leader.ts';
 
 const lease = { namespace: 'kube-system', name: 'l' };
 
@@ -22,7 +22,12 @@ function noted<T>(answer: Promise<T>): Promise<T> {
  * A candidate whose clock the test controls. After `setAnswering(false)`, its requests to the API
  * stay unanswered.
  */
-function candidate(client: ApiClient, clock: ReturnType<typeof fakeClock>, identity: string, claim: Claim) {
+function candidate(
+  client: ApiClient,
+  clock: ReturnType<typeof fakeClock>,
+  identity: string,
+  lock: LeaseLock,
+) {
   let isMute = false;
   let leads = false;
   let writes = 0;
@@ -49,7 +54,7 @@ function candidate(client: ApiClient, clock: ReturnType<typeof fakeClock>, ident
   const done = standForLeader({
     client: own,
     lease,
-    claim,
+    lock,
     identity,
     clock,
     random,
@@ -90,10 +95,10 @@ async function passTime(
 t.test('standForLeader writes its Lease object ever more rarely', async (t) => {
   const { client } = await openCluster(t);
   const clock = fakeClock();
-  const claimOf = fakeClaims(clock);
+  const lockOf = fakeLocks(clock);
   const candidates = ['a', 'b', 'c'].map((identity) => {
-    const claim = claimOf(identity);
-    return candidate(client, clock, identity, claim);
+    const lock = lockOf(identity);
+    return candidate(client, clock, identity, lock);
   });
   const leader = () => candidates.find(({ leads }) => leads());
   await passTime(t, clock, candidates, 5);
@@ -130,12 +135,12 @@ for (const [what, scale, answerMilliseconds] of [
 t.test('standForLeader replaces a leader that cannot renew its datastore lease', async (t) => {
   const { client } = await openCluster(t);
   const clock = fakeClock();
-  const claimOf = fakeClaims(clock);
+  const lockOf = fakeLocks(clock);
   let lost = '';
   const candidates = ['a', 'b'].map((identity) => {
-    const { hold, release } = claimOf(identity);
-    const claim: Claim = { release, hold: () => (identity === lost ? new Promise(() => {}) : hold()) };
-    return candidate(client, clock, identity, claim);
+    const { hold, release } = lockOf(identity);
+    const lock: LeaseLock = { release, hold: () => (identity === lost ? new Promise(() => {}) : hold()) };
+    return candidate(client, clock, identity, lock);
   });
   await passTime(t, clock, candidates, 5);
   const first = candidates.findIndex(({ leads }) => leads());
@@ -158,7 +163,7 @@ t.test('standForLeader waits for a leader that was elected through the Lease obj
     metadata: lease,
     spec,
   });
-  const one = candidate(client, clock, 'a', fakeClaims(clock)('a'));
+  const one = candidate(client, clock, 'a', fakeLocks(clock)('a'));
   await passTime(t, clock, [one], 7);
   t.notOk(one.leads());
   await passTime(t, clock, [one], 4);
@@ -170,7 +175,7 @@ t.test('standForLeader leads again after the server did not answer for a while',
   const { client } = await openCluster(t);
   const clock = fakeClock();
   let isAnswering = true;
-  const { hold, release } = fakeClaims(clock)('a');
+  const { hold, release } = fakeLocks(clock)('a');
   const one = candidate(client, clock, 'a', {
     release,
     hold: () => (isAnswering ? hold() : new Promise(() => {})),
@@ -208,12 +213,12 @@ t.test(
       const release = async (): Promise<void> => {
         releases += 1;
       };
-      const claim: Claim = { hold: async () => 'held', release };
+      const lock: LeaseLock = { hold: async () => 'held', release };
       let leads = false;
       const done = standForLeader({
         client,
         lease: { namespace: 'kube-system', name: String(isHanging) },
-        claim,
+        lock,
         identity: 'a',
         clock,
         random: () => 0.5,
@@ -241,7 +246,7 @@ t.test('writes of an ended term do not wait for a renewal', async (t) => {
   const { client } = await openCluster(t);
   const waiting: ((outcome: 'held') => void)[] = [];
   let isAnswering = true;
-  const claim: Claim = {
+  const lock: LeaseLock = {
     hold: () => (isAnswering ? Promise.resolve('held') : new Promise((resolve) => waiting.push(resolve))),
     release: async () => {},
   };
@@ -250,7 +255,7 @@ t.test('writes of an ended term do not wait for a renewal', async (t) => {
   const done = standForLeader({
     client,
     lease: { namespace: 'kube-system', name: 'late' },
-    claim,
+    lock,
     identity: 'a',
     clock,
     random: () => 0.5,

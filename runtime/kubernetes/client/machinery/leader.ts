@@ -14,7 +14,7 @@ import { type Outcome, openLeaseObject } from './lease-object.ts';
  * A datastore lease, which only one candidate holds at a time. The lease expires 30 seconds after the last
  * renewal, or when the cluster has lost the holder's machine. A renewal is not written to disk.
  */
-export interface Claim {
+export interface LeaseLock {
   /** Takes or renews the lease. Rejects if it cannot be determined who holds the lease. */
   readonly hold: () => Promise<'held' | 'taken'>;
   readonly release: () => Promise<void>;
@@ -26,7 +26,7 @@ export interface LeaderOptions {
   readonly client: ApiClient;
   readonly lease: { readonly namespace: string; readonly name: string };
   /** This candidate's datastore lease, which decides the election. The Lease object shows the result. */
-  readonly claim: Claim;
+  readonly lock: LeaseLock;
   /** Identifies this candidate. The identity must be unique: a restarted process needs a new one. */
   readonly identity: string;
   readonly clock: Clock;
@@ -61,7 +61,7 @@ const renewMilliseconds = 5_000;
 const stopMilliseconds = 20_000;
 const retryMilliseconds = 1_000;
 /** A leader renews its datastore lease at this interval. Each renewal is a message to all other voters. */
-const claimMilliseconds = 2_000;
+const lockMilliseconds = 2_000;
 /**
  * When the process stops, it waits this long for the leader's work to end. Without a quorum, a write can hang
  * for much longer. Then the lease is not released, but expires.
@@ -112,7 +112,7 @@ async function leadWhileHeld(
     clock.after(renewedMilliseconds + stopMilliseconds * leadership.scale - clock.now(), end);
   let callOff = endIfNotRenewed();
   while (!stop.signal.aborted) {
-    const untilDueMilliseconds = renewedMilliseconds + claimMilliseconds * leadership.scale - clock.now();
+    const untilDueMilliseconds = renewedMilliseconds + lockMilliseconds * leadership.scale - clock.now();
     await pause(clock, Math.max(retryMilliseconds, untilDueMilliseconds), stop.signal);
     const askedMilliseconds = clock.now();
     if (stop.signal.aborted) break;
@@ -160,11 +160,11 @@ interface Leadership {
   readonly release: () => Promise<void>;
 }
 
-function leadershipOf({ client, lease, claim, identity, clock, log, signal }: LeaderOptions): Leadership {
+function leadershipOf({ client, lease, lock, identity, clock, log, signal }: LeaderOptions): Leadership {
   const object = openLeaseObject({ client, ref: lease, identity, clock });
-  const { scale = 1 } = claim;
+  const { scale = 1 } = lock;
   const take = async (): Promise<Outcome> => {
-    const outcome = await claim.hold();
+    const outcome = await lock.hold();
     return outcome === 'held' ? object.announce() : outcome;
   };
   /** Resolves with 'failed' if the answer takes too long, or if `signal` aborts first. */
@@ -192,7 +192,7 @@ function leadershipOf({ client, lease, claim, identity, clock, log, signal }: Le
     scale,
     release: async () => {
       // If the release is not answered in time, the lease just expires later.
-      const released = Promise.allSettled([object.release(), claim.release()]);
+      const released = Promise.allSettled([object.release(), lock.release()]);
       const answered = new AbortController();
       const late = pause(clock, retryMilliseconds, answered.signal);
       await Promise.race([released, late]).finally(() => answered.abort());

@@ -21,7 +21,7 @@ import { subresources } from '../../apiserver/subresources/all.ts';
 import { type ApiClient, apiClient } from '../../client/api-client.ts';
 import { type ControllersOptions, startControllers } from '../start-controllers.ts';
 import { startWorkloads, type WorkloadsOptions } from '../start-workloads.ts';
-import { fakeClaims } from './fake-claims.ts';
+import { fakeLocks } from './fake-locks.ts';
 
 export const root = {
   name: 'root',
@@ -105,7 +105,7 @@ export function runControllers(
     clock,
     log: createLog((line) => void (line.includes('debug:') || warnings.push(line)), 'info'),
     identity: 'node-1_a',
-    claim: fakeClaims(clock)('node-1_a'),
+    lock: fakeLocks(clock)('node-1_a'),
     kubernetesService: () => testService,
     rootCa: () => 'CA',
     ...more,
@@ -130,7 +130,7 @@ export function runWorkloads(
     clock,
     log,
     identity: 'node-1_a',
-    claim: fakeClaims(clock)('node-1_a'),
+    lock: fakeLocks(clock)('node-1_a'),
     podRange: () => usualRanges.pods,
     ...more,
   });

@@ -3,7 +3,7 @@ import { execFile, spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import t from 'tap';
-import { fullVersion } from '../../../base/kubernetes-release.ts';
+import { fullVersion } from '../../../base/kubernetes-version.ts';
 import { until } from '../../../testing/until.ts';
 import { listAt, stringAt } from '../../api/objects/read-path.ts';
 import { hasEnded, isReady } from '../../client/machinery/pod-state.ts';

@@ -90,7 +90,7 @@ export interface PodEnd {
 export interface ObservedPod {
   /** With the resources that this node has allocated, which can differ from those in the API. */
   readonly pod: Pod;
-  /** Undefined under a release of Kubernetes that cannot resize pods. */
+  /** Undefined under a version of Kubernetes that cannot resize pods. */
   readonly sizing?: Sizing | undefined;
   readonly sandboxes: readonly ObservedSandbox[];
   /** All containers of the pod, including those from earlier runs and earlier sandboxes. */

@@ -1,6 +1,6 @@
 /** The paths of a pod's directories and files on the node. */
 import path from 'node:path';
-import { admittedMarkName } from '../../../base/previous-release.ts';
+import { admittedMarkName } from '../../../base/previous-version.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 
 export interface PodDirectories {

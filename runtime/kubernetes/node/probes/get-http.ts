@@ -4,7 +4,7 @@ import http from 'node:http';
 import https from 'node:https';
 import net from 'node:net';
 import { realClock } from '../../../base/clock.ts';
-import { servedRelease } from '../../../base/kubernetes-release.ts';
+import { servedKubernetes } from '../../../base/kubernetes-version.ts';
 import type { HTTPGetAction, HTTPHeader } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { type Probed, portOf } from './probed.ts';
 
@@ -34,7 +34,7 @@ export async function getHttp(
     purpose = 'probe',
   }: { readonly signal?: AbortSignal; readonly purpose?: 'probe' | 'lifecycle' } = {},
 ): Promise<Answer | string> {
-  const headers = headersOf(httpHeaders, `kube-${purpose}/${servedRelease}`);
+  const headers = headersOf(httpHeaders, `kube-${purpose}/${servedKubernetes}`);
   let target: Target = {
     isSecure: scheme === 'HTTPS',
     host: host || probed.host,

@@ -5,7 +5,7 @@
  */
 
 import * as z from 'zod';
-import { protocolOf } from '../../../base/previous-release.ts';
+import { protocolOf } from '../../../base/previous-version.ts';
 import { FleetError } from './fleet-error.ts';
 import type { RootContent } from './root-document.ts';
 import { countSigners, readContent, type SignedDocument } from './signed-document.ts';

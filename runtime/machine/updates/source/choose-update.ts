@@ -1,7 +1,7 @@
 /** Chooses a version in the index of a channel: the one that a machine installs next. Pure. */
 
 import { createHash } from 'node:crypto';
-import { protocolOf } from '../../../base/previous-release.ts';
+import { protocolOf } from '../../../base/previous-version.ts';
 import { compareVersions } from '../../../base/version-order.ts';
 import type { ChannelIndex, VersionEntry } from './channel-index.ts';
 import type { Audience } from './wave-rollout.ts';

@@ -8,13 +8,13 @@ import path from 'node:path';
 import { zstdDecompressSync } from 'node:zlib';
 import type { Test } from 'tap';
 import { releasedCommits, releasedExecutable, whyMissing } from '../../../../image/dev/released-versions.ts';
-import { previousRelease } from '../../../base/previous-release.ts';
+import { previousVersion } from '../../../base/previous-version.ts';
 import { putMark } from '../../../cluster/previous-records.ts';
 import { readStoppedState } from '../../../datastore/read-stopped.ts';
 import { until } from '../../../testing/until.ts';
 import { unpackFixture } from '../../fixtures/testing/archives.ts';
 
-export const previousCommit = releasedCommits[previousRelease];
+export const previousCommit = releasedCommits[previousVersion];
 
 /**
  * Unpacks the executable of a release into a directory. If this machine lacks it, returns null and
@@ -38,7 +38,7 @@ export function unpackReleasedMember(commit: string, directory: string): void {
   unpackFixture(`members/${commit}`, directory);
 }
 
-/** A cluster of the previous release needs some seconds after its founding until it can be updated. */
+/** A cluster of the previous version needs some seconds after its founding until it can be updated. */
 export async function untilUpdatable(nodes: readonly { readonly dataDirectory: string }[]): Promise<void> {
   for (const { dataDirectory } of nodes)
     await until('the member has the mark of the previous release', async () => {

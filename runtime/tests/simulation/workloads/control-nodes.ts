@@ -102,13 +102,13 @@ export class ControlNodes {
     const controllers = startControllers({
       ...common,
       members,
-      claim: claims.controllers,
+      lock: claims.controllers,
       kubernetesService: () => kubernetesService,
       rootCa: () => 'CA',
     });
     const workloads = startWorkloads({
       ...common,
-      claim: claims.workloads,
+      lock: claims.workloads,
       podRange: () => '10.42.0.0/16',
       runMore: runScheduler,
     });

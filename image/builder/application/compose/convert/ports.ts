@@ -2,7 +2,7 @@
 import { isIPv4 } from 'node:net';
 import { tunnelPort } from '../../../../../runtime/base/cluster-network.ts';
 import { isLoopback as isLoopbackAddress } from '../../../../../runtime/base/ip-address.ts';
-import { maxListedPorts } from '../../../../../runtime/base/previous-release.ts';
+import { maxListedPorts } from '../../../../../runtime/base/previous-version.ts';
 import { nameLabel, objectName } from '../../../../../runtime/kubernetes/api/compose-names.ts';
 import {
   clientAddressAnnotation,

@@ -5,7 +5,7 @@
 
 import { parse } from 'yaml';
 import * as z from 'zod';
-import { generatedText } from '../../../../base/previous-release.ts';
+import { generatedText } from '../../../../base/previous-version.ts';
 import { ruleSchema, secretKeyPattern, type ValueRule } from '../../../../config/secrets-schema.ts';
 import { isSet } from '../../../../kubernetes/api/objects/read-path.ts';
 import { annotationOf } from '../../objects/annotations.ts';

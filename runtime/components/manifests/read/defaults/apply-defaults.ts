@@ -3,7 +3,7 @@
  * fetched. The stored list is then plain, so a change of these defaults reaches only new releases. Pure.
  */
 import { parse, stringify } from 'yaml';
-import { strategyForPreviousRelease } from '../../../../base/previous-release.ts';
+import { strategyForPreviousVersion } from '../../../../base/previous-version.ts';
 import { edition, editionRule } from '../../../../config/release-schema.ts';
 import { isSet, objectAt, stringAt } from '../../../../kubernetes/api/objects/read-path.ts';
 import { titleOf, usedClaims } from '../../../../kubernetes/controllers/writers/claim-use.ts';
@@ -37,7 +37,7 @@ function withoutEdition({ object, placeOf }: ParsedManifest, { fault }: Reports)
 
 function withStrategy(object: Manifest, findClaim: FindClaim): Manifest {
   return isSingleWriter(object, findClaim)
-    ? withField(object, ['spec', 'strategy'], strategyForPreviousRelease)
+    ? withField(object, ['spec', 'strategy'], strategyForPreviousVersion)
     : object;
 }
 

@@ -4,10 +4,10 @@
  * finds each use when this file is emptied. `npm run check` fails once the version reaches `removedIn`. Pure.
  */
 
-export const previousRelease = '0.5.0';
+export const previousVersion = '0.5.0';
 export const removedIn = '0.7.0';
 
-/** The protocol of a status, a node in a status, or a fleet's report. The previous release sends none. */
+/** The protocol of a status, a node in a status, or a fleet's report. The previous version sends none. */
 export function protocolOf(sender: { readonly protocol?: number | undefined }): number {
   return sender.protocol ?? 1;
 }
@@ -23,24 +23,24 @@ export function protocolOfReport(report: {
 // The cluster
 
 /** The own key without which 0.5.0 puts the operator's key into kubeconfigs. */
-export const previousReleaseMark = 'kubeconfig-keys';
+export const previousVersionMark = 'kubeconfig-keys';
 
 /** Without these fields of a report, a leader of 0.5.0 removes that mark. */
-export const reportForPreviousRelease = { knowsKubeconfigs: true } as const;
+export const reportForPreviousVersion = { knowsKubeconfigs: true } as const;
 
 /** Without this field of the leader's status, 0.5.0 publishes the update source's password in its Node. */
-export const statusForPreviousRelease = { hasMembersBefore040: false } as const;
+export const statusForPreviousVersion = { hasMembersBefore040: false } as const;
 
 /** The commands of 0.5.0 fail on an answer to `team` without this field. */
-export const teamForPreviousRelease = { outdated: [] } as const;
+export const teamForPreviousVersion = { outdated: [] } as const;
 
 /** Without this field, a leader of 0.5.0 may decline to record a kubeconfig that has a key of its own. */
-export const recordingForPreviousRelease = { isSigned: true } as const;
+export const recordingForPreviousVersion = { isSigned: true } as const;
 
 /** Trivet's version on a node of a status, for people. Null if the leader does not know it. */
 export function trivetOf(node: { readonly trivet?: string; readonly protocol?: number }): string | null {
   if (node.protocol === undefined) return null;
-  return node.trivet ?? (node.protocol === 0 ? `before ${previousRelease}` : previousRelease);
+  return node.trivet ?? (node.protocol === 0 ? `before ${previousVersion}` : previousVersion);
 }
 
 /**
@@ -82,11 +82,11 @@ export function hasTemplateTimestamp(object: object): boolean {
   );
 }
 
-/** A directory in each pod's directory. The previous release exempts a pod without it from several checks. */
+/** A directory in each pod's directory. The previous version exempts a pod without it from several checks. */
 export const admittedMarkName = 'admitted';
 
 /**
- * Until this feature is on, the previous release elects the leaders of controllers by their Lease objects
+ * Until this feature is on, the previous version elects the leaders of controllers by their Lease objects
  * alone. So this version switches it on at once, and is no candidate before.
  */
 export const electionFeature = 'leader-leases';
@@ -100,10 +100,10 @@ export const maxListedPorts = 4_000;
 // Components and fleets
 
 /**
- * A leader with the previous release can apply new manifests, and ends a single writer first only with this
+ * A leader with the previous version can apply new manifests, and ends a single writer first only with this
  * strategy. So the manifests name what this version's controllers do anyway.
  */
-export const strategyForPreviousRelease = { type: 'Recreate' } as const;
+export const strategyForPreviousVersion = { type: 'Recreate' } as const;
 
 /**
  * Stands for a generated value in a list. It is part of the hashes of Jobs and of checksums, so another text
@@ -111,11 +111,11 @@ export const strategyForPreviousRelease = { type: 'Recreate' } as const;
  */
 export const generatedText = 'by Trivet 0.4 or later';
 
-/** On a new IngressClass. Without it, the previous release serves all routes without their protections. */
+/** On a new IngressClass. Without it, the previous version serves all routes without their protections. */
 export const noExemptRoutes = { 'trivet/served-before': '' };
 
 /**
- * In a fleet, the previous release takes a machine, a key state or a report's preface without these fields
+ * In a fleet, the previous version takes a machine, a key state or a report's preface without these fields
  * for a much older one. Its machines count their own `protocol`, which is not that of `protocol.ts`.
  */
 export const fleetMarks = {
@@ -133,13 +133,13 @@ export function protocolOfSite(report: {
   return report.protocol === undefined && isOlder ? 0 : protocolOf(report);
 }
 
-/** Without these, the previous release refuses to replace or copy volumes while the node is a member. */
+/** Without these, the previous version refuses to replace or copy volumes while the node is a member. */
 export const volumeMarks = {
   annotations: { 'trivet/replaces-volumes': 'true', 'trivet/copies-claims': 'true' },
   ping: { replacesVolumes: true, copiesClaims: true },
 } as const;
 
-/** A node with the previous release copies claims only through a repository, and has no fingerprints. */
+/** A node with the previous version copies claims only through a repository, and has no fingerprints. */
 export function hasDirectCopies(node: { readonly protocol?: number | undefined }): boolean {
   return protocolOf(node) >= 2;
 }
@@ -151,11 +151,11 @@ export function hasPreviousBackups(answer: { readonly protocol?: number | undefi
 
 // Updates
 
-/** A leader with the previous release sends no file and no return to a machine without this fact. */
+/** A leader with the previous version sends no file and no return to a machine without this fact. */
 export const previousSystemFacts = { canReturn: true } as const;
 
 /**
- * A machine with the previous release copies an update only from a Node whose fact `holds` names it. So a
+ * A machine with the previous version copies an update only from a Node whose fact `holds` names it. So a
  * machine names the copy of its running slot there while a turn asks for it.
  */
 export function heldFile(askedCopy: string | null, download: string | null): string | null {
@@ -163,7 +163,7 @@ export function heldFile(askedCopy: string | null, download: string | null): str
 }
 
 /**
- * The status of the previous release looks like that of the releases before it, which cannot take this
- * version's updates. Only the previous release answers this request, which changes nothing.
+ * The status of the previous version looks like that of the releases before it, which cannot take this
+ * version's updates. Only the previous version answers this request, which changes nothing.
  */
-export const previousReleaseMethod = 'update.contacts';
+export const previousVersionMethod = 'update.contacts';

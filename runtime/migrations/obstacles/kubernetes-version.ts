@@ -3,14 +3,14 @@
  */
 import path from 'node:path';
 import { readTextIfPresent } from '../../base/files/durable.ts';
-import { releaseKey } from '../../cluster/release/release-record.ts';
+import { kubernetesKey } from '../../cluster/kubernetes-version/version-record.ts';
 import type { Obstacle } from '../migration.ts';
 
 /** Versions 0.3.0 to 0.5.0 save the release here when their API starts, also on a machine without data. */
 export const savedReleaseFile = 'kubernetes-release';
 
 export const oldKubernetes: Obstacle = async ({ config, get, objects }) => {
-  if (!config.api.enabled || (await get(Buffer.from(releaseKey).toString())) !== null) return [];
+  if (!config.api.enabled || (await get(Buffer.from(kubernetesKey).toString())) !== null) return [];
   const saved = readTextIfPresent(path.join(config.dataDirectory, savedReleaseFile));
   // Every API that has started has created the Service `kubernetes`.
   const isOld = saved ? saved === '1.32' : (await objects('/registry/services/specs/')).length > 0;

@@ -1,6 +1,6 @@
 import t from 'tap';
 import type { Config } from '../../config/schema.ts';
-import { oldKubernetes } from './kubernetes-release.ts';
+import { oldKubernetes } from './kubernetes-version.ts';
 
 const started = { enabled: true, record: '', saved: '1.32', services: [{}] };
 

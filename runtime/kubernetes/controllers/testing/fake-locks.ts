@@ -3,12 +3,12 @@
  * time. Time is measured by the test's clock.
  */
 import type { Clock } from '../../../base/clock.ts';
-import type { Claim } from '../../client/machinery/leader.ts';
+import type { LeaseLock } from '../../client/machinery/leader.ts';
 
 const validMilliseconds = 30_000;
 
-/** @returns a function that takes a candidate's identity and returns this candidate's claim to the lease */
-export function fakeClaims(clock: Clock): (identity: string) => Claim {
+/** @returns a function that takes a candidate's identity and returns this candidate's lock to the lease */
+export function fakeLocks(clock: Clock): (identity: string) => LeaseLock {
   let held: { readonly by: string; readonly untilMilliseconds: number } | null = null;
   return (identity) => ({
     hold: async () => {

@@ -15,22 +15,22 @@ import { type Configuration, originOf } from '../format/orders.ts';
 import type { Accepted } from '../own-objects.ts';
 import { triedSettings } from './tried-settings.ts';
 
-type Lineage = NonNullable<Accepted['lineage']>;
+type Revisions = NonNullable<Accepted['lineage']>;
 
 /**
  * Returns what to store for a new configuration. Equal objects keep their text, from which runs are named.
  */
-export async function planLineage(
+export async function planRevisions(
   client: ApiClient,
   stored: Stored<Accepted> | null,
   { revision, manifests, settings, source, images = [] }: Configuration,
-): Promise<{ readonly lineage: Lineage; readonly manifests: string }> {
+): Promise<{ readonly lineage: Revisions; readonly manifests: string }> {
   const isSame =
     stored !== null &&
     (source?.forced ?? 0) <= stored.about.revision &&
     isDeepStrictEqual(stored.objects, objectsIn(manifests));
   if (!isSame) return { manifests, lineage: { release: revision, runs: revision } };
-  const { release, runs } = await readLineage(client, stored.about);
+  const { release, runs } = await readRevisions(client, stored.about);
   // The release may have failed only because an image was forgotten.
   const hasNewImages = images.some((one) => !stored.about.images?.some((old) => isDeepStrictEqual(old, one)));
   const needsTrial =
@@ -45,7 +45,7 @@ export async function planLineage(
  * A revision counts as its own release if it has no lineage, or if the inventory says that its Jobs have run
  * under it. Otherwise, they would run again.
  */
-export async function readLineage(client: ApiClient, { revision, lineage }: Accepted): Promise<Lineage> {
+export async function readRevisions(client: ApiClient, { revision, lineage }: Accepted): Promise<Revisions> {
   const inventory: ObjectLike<ConfigMap> | null = await client.find(inventoryRef(fleetInventory));
   const ranUnder = inventory?.data?.runOrigin || (inventory?.data?.origin ?? '');
   return lineage && ranUnder !== originOf(revision) ? lineage : { release: revision, runs: revision };

@@ -2,9 +2,9 @@ import t from 'tap';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { objectsIn } from '../../manifests/read/manifest-list.ts';
 import { type Configuration, originOf } from '../format/orders.ts';
-import { planLineage } from './plan-lineage.ts';
+import { planRevisions } from './plan-revisions.ts';
 
-t.test('planLineage begins new runs only for other manifests, or by force', async (t) => {
+t.test('planRevisions begins new runs only for other manifests, or by force', async (t) => {
   const first = {
     revision: 5,
     labels: {},
@@ -19,7 +19,7 @@ t.test('planLineage begins new runs only for other manifests, or by force', asyn
   ) => {
     const client = { find: async () => ({ data: { origin: originOf(ranUnder) } }) } as unknown as ApiClient;
     const stored = { about: { ...first, signingKey: '', ...known }, objects: objectsIn(first.manifests) };
-    const { lineage, manifests } = await planLineage(client, stored, { ...first, revision: 9, ...change });
+    const { lineage, manifests } = await planRevisions(client, stored, { ...first, revision: 9, ...change });
     return `${lineage.release} ${lineage.runs} ${manifests === first.manifests}`;
   };
   t.equal(

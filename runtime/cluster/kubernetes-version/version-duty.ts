@@ -1,9 +1,9 @@
 /**
- * The leader's duty to record the cluster's release of Kubernetes, and to refuse writes of outdated members.
+ * The leader's duty to record the cluster's version of Kubernetes, and to refuse writes of outdated members.
  */
 
-import { explainEndedRelease, servedRelease } from '../../base/kubernetes-release.ts';
-import { electionFeature, protocolOfReport } from '../../base/previous-release.ts';
+import { explainEndedKubernetes, servedKubernetes } from '../../base/kubernetes-version.ts';
+import { electionFeature, protocolOfReport } from '../../base/previous-version.ts';
 import type { Store } from '../../datastore/store.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import type { NodeId } from '../../raft/types.ts';
@@ -14,7 +14,7 @@ import { readRoster } from '../members/roster.ts';
 import { readRanges } from '../network/ranges-record.ts';
 import { requiredProtocol } from '../previous-records.ts';
 import { mayOutdatedWrite } from './outdated-writes.ts';
-import { releaseKey, storeRelease } from './release-record.ts';
+import { kubernetesKey, storeKubernetesVersion } from './version-record.ts';
 
 interface Options {
   readonly context: MemberContext;
@@ -23,7 +23,7 @@ interface Options {
   readonly objects: Store;
 }
 
-export class ReleaseDuty {
+export class KubernetesDuty {
   readonly #options: Options;
 
   constructor(options: Options) {
@@ -32,7 +32,7 @@ export class ReleaseDuty {
 
   warnings(): readonly string[] {
     const { api } = this.#options.context.settings.now;
-    return [(api.enabled && explainEndedRelease(api.version)) || []].flat();
+    return [(api.enabled && explainEndedKubernetes(api.version)) || []].flat();
   }
 
   /** Throws `StoreError`. */
@@ -41,14 +41,14 @@ export class ReleaseDuty {
     const { view } = context.replica.machine;
     if (readRanges(view).services !== null) await this.#allowElections();
     // A restored cluster has the record, but no features.
-    const record = Buffer.from(view.get(releaseKey)?.value ?? []).toString();
-    if (record === servedRelease) await storeRelease(context, objects);
+    const record = Buffer.from(view.get(kubernetesKey)?.value ?? []).toString();
+    if (record === servedKubernetes) await storeKubernetesVersion(context, objects);
   }
 
   /** Gives a cluster without objects its release, before its API starts. Throws `StoreError`. */
   async begin(): Promise<void> {
     await this.#allowElections();
-    await storeRelease(this.#options.context, this.#options.objects);
+    await storeKubernetesVersion(this.#options.context, this.#options.objects);
   }
 
   /** Throws `RpcError` with the codes of the datastore, which every member understands. */

@@ -7,19 +7,19 @@ import type { Fleet, SiteEntry } from '../fleet-directory.ts';
 import { keysOf } from './fleet-trust.ts';
 
 /** Returns undefined for a site whose bucket the commands use. */
-export function strayBucketOf(fleet: Fleet, { keys }: SiteEntry): BucketLocation | undefined {
+export function formerBucketOf(fleet: Fleet, { keys }: SiteEntry): BucketLocation | undefined {
   const { bucket, nextBucket, formerBuckets = [] } = fleet;
   const address = keys?.bucket ?? formerBuckets[0]?.address;
   if (address === bucket.address || address === nextBucket?.address) return undefined;
   return formerBuckets.findLast((one) => one.address === address);
 }
 
-export function explainStray(fleet: Fleet, site: SiteEntry): string | null {
-  const stray = strayBucketOf(fleet, site);
-  if (stray === undefined) return null;
+export function explainMissedMove(fleet: Fleet, site: SiteEntry): string | null {
+  const former = formerBucketOf(fleet, site);
+  if (former === undefined) return null;
   const { address } = fleet.nextBucket ?? fleet.bucket;
   const when = fleet.nextBucket ? 'When the other sites have moved, run' : 'Run';
-  return `The site has missed a move, and still uses ${stray.address}. Keep that bucket. ${when}: trivet fleet rotate bucket SITE --to ${address}`;
+  return `The site has missed a move, and still uses ${former.address}. Keep that bucket. ${when}: trivet fleet rotate bucket SITE --to ${address}`;
 }
 
 export function rememberBuckets(fleet: Fleet, ...buckets: readonly BucketLocation[]): void {
@@ -29,10 +29,10 @@ export function rememberBuckets(fleet: Fleet, ...buckets: readonly BucketLocatio
 
 /** Makes a finished move unfinished again, if one of these sites has missed it. */
 export function resumeMove(fleet: Fleet, sites: readonly SiteEntry[], goal: BucketLocation): void {
-  const from = sites.map((site) => strayBucketOf(fleet, site)).find(Boolean);
+  const from = sites.map((site) => formerBucketOf(fleet, site)).find(Boolean);
   if (from === undefined || fleet.nextBucket || goal.address !== fleet.bucket.address) return;
   for (const site of fleet.sites)
-    if (strayBucketOf(fleet, site)) delete site.keys?.move;
+    if (formerBucketOf(fleet, site)) delete site.keys?.move;
     else Object.assign(keysOf(site), { move: 'moved', bucket: goal.address });
   Object.assign(fleet, { bucket: from, nextBucket: fleet.bucket });
 }
