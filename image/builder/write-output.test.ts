@@ -3,7 +3,7 @@ import path from 'node:path';
 import t from 'tap';
 import { planImage } from './plan/plan.ts';
 import { readRecipe } from './recipe/parse.ts';
-import { addUpdateRoot } from './signing/add-update-root.ts';
+import { addUpdateRoot } from './signing/build-keys.ts';
 import { developmentKeys } from './signing/development-keys.ts';
 import { signerOf } from './signing/signer.ts';
 import { describeBuild, type PublishOptions, writeSources } from './write-output.ts';

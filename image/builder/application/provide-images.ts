@@ -1,6 +1,7 @@
 /** Provides the images of a recipe and, on request, those that its objects name. */
 import path from 'node:path';
 import type { ParsedManifest } from '../../../runtime/components/manifests/read/parse/parse-manifests.ts';
+import { listAt, stringAt, stringsAt } from '../../../runtime/kubernetes/api/objects/read-path.ts';
 import {
   completeName,
   isReference,
@@ -9,17 +10,17 @@ import {
 } from '../../../runtime/kubernetes/node/registries/reference.ts';
 import { type Architecture, architectureOf } from '../../base/architecture.ts';
 import { BuildError } from '../../base/build-error.ts';
+import { resolverSettings } from '../containers/node/check-start.ts';
 import { openLayout } from '../containers/oci-layout.ts';
 import { openPulledImage } from '../containers/pulled-image.ts';
 import type { ApplicationLock } from '../packages/lock.ts';
-import { contentNamesOf, imageSchema, type RecipeImage } from '../recipe/images-schema.ts';
+import { contentNamesOf, type ImageUse, imageSchema, type RecipeImage } from '../recipe/images-schema.ts';
 import type { LocatedRecipe } from '../recipe/parse.ts';
 import type { OwnerSecrets } from '../secrets/owner-secrets.ts';
 import { Project } from '../secrets/project.ts';
 import { requireNoSecretsInImage } from '../secrets/search-layers.ts';
 import { type ApplicationContext, atPlace } from './context.ts';
-import { usesOf } from './image-uses.ts';
-import { findUnnamedImages, type NamedImage, namedImages } from './named-images.ts';
+import { containersIn, findUnnamedImages, type NamedImage, namedImages } from './named-images.ts';
 import { provideOwnImage, type Targets } from './provide-own-image.ts';
 import { pullImage } from './pull-image.ts';
 
@@ -148,4 +149,24 @@ function findNameFault(name: string): string | null {
 function nameOnNode(name: string): string {
   const { digest } = parseReference(name);
   return digest === null ? completeName(name) : nameWithDigest(name, digest);
+}
+
+/** Finds how the containers of the objects start an image. */
+function usesOf(image: RecipeImage, manifests: readonly ParsedManifest[]): readonly ImageUse[] {
+  const names = [image.reference, ...contentNamesOf(image)];
+  const objects = manifests.map(({ object }) => object);
+  // A variable can come from any Secret or ConfigMap.
+  const variables = JSON.stringify(objects).match(/NODE_(PATH|OPTIONS).{0,300}/g) ?? [];
+  const mayChangeResolver = variables.some((text) => resolverSettings.test(text));
+  return objects.flatMap(containersIn).flatMap((container) => {
+    const name = stringAt(container, 'image');
+    if (!isReference(name) || !names.includes(completeName(name))) return [];
+    return {
+      command: stringsAt(container, 'command'),
+      args: stringsAt(container, 'args'),
+      workingDirectory: stringAt(container, 'workingDir'),
+      mounts: listAt(container, 'volumeMounts').map((mount) => stringAt(mount, 'mountPath')),
+      mayChangeResolver,
+    };
+  });
 }

@@ -2,11 +2,15 @@
  * Makes the initrd from shell scripts, busybox, dmsetup and kernel modules. An image with an encrypted data
  * partition gets a further script.
  */
-
 import { lstat, readFile, readlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { constants, zstdCompress } from 'node:zlib';
+import { encodeEnvironment } from '../../../runtime/machine/updates/boot-environment.ts';
+import { maxTries } from '../../../runtime/machine/updates/boot-state.ts';
+import { allFormats } from '../../../runtime/machine/updates/data-formats.ts';
+import { otherSlot } from '../../../runtime/machine/updates/device.ts';
+import { encodeSelection } from '../../../runtime/machine/updates/pi-firmware/slot-selection.ts';
 import type { Architecture } from '../../base/architecture.ts';
 import { type Cache, cached, cacheKey } from '../../base/cache/cache.ts';
 import { temporaryDirectory } from '../../base/cache/temporary.ts';
@@ -16,7 +20,6 @@ import type { KernelModules } from '../root/modules.ts';
 import { placeCopy, placeLink, placeText } from '../root/place.ts';
 import { listTree } from '../root/select.ts';
 import { type InitrdDrivers, placeModules } from './initrd-modules.ts';
-import { leaveFiles } from './leave-files.ts';
 
 const sources = new URL('../root/initrd/', import.meta.url);
 /** The script for an encrypted data partition, which the initrd's main script includes. */
@@ -149,4 +152,22 @@ async function readEntries(tree: string): Promise<CpioEntry[]> {
     }
   }
   return entries;
+}
+
+/**
+ * Returns them by their paths in the initrd. A shell cannot compute the checksums of u-boot's environment.
+ */
+export function leaveFiles(): Readonly<Record<string, Uint8Array>> {
+  const id = 'damaged';
+  const files: Record<string, Uint8Array> = {
+    formats: Buffer.from(`formats='${allFormats.join(' ')}'\n`),
+    'tries.env': encodeEnvironment({ tried: id, count: String(maxTries) }),
+  };
+  for (const slot of ['a', 'b'] as const) {
+    const good = otherSlot(slot);
+    files[`slots-${slot}.env`] = encodeEnvironment({ good, trial: slot, id });
+    files[`good-${slot}.txt`] = encodeSelection({ good: slot, trial: null });
+    files[`config-${slot}.txt`] = encodeSelection({ good, trial: 'failed' });
+  }
+  return Object.fromEntries(Object.entries(files).map(([name, bytes]) => [`etc/leave/${name}`, bytes]));
 }

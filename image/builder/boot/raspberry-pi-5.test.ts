@@ -5,7 +5,7 @@ import { readBootState } from '../../../runtime/machine/updates/boot-state.ts';
 import { installUpdate, planSteps } from '../../../runtime/machine/updates/install.ts';
 import { openUpdate } from '../../../runtime/machine/updates/open-update.ts';
 import { configFile } from '../../../runtime/machine/updates/pi-firmware/trial-state.ts';
-import { checkFirmwareFiles } from '../../media/verify/firmware-check.ts';
+import { checkFirmwareFiles } from '../../media/verify/content-checks.ts';
 import { PiBoard } from './testing/pi-board.ts';
 
 const otherState = (board: PiBoard) => readBootState(board.device).other.state;

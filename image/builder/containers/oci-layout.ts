@@ -4,14 +4,19 @@
 import { createHash, type Hash } from 'node:crypto';
 import { createWriteStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
+import path from 'node:path';
 import { Duplex, PassThrough } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
 import type * as z from 'zod';
 import { unpackZstd } from '../../../runtime/base/encoding/unpack-zstd.ts';
 import { ArchiveError, exportAdvice } from '../../../runtime/base/image-archive/archive-error.ts';
-import { layerCompressionOf } from '../../../runtime/base/image-archive/compression.ts';
-import { type Content, piecesOf } from '../../../runtime/base/image-archive/content.ts';
+import {
+  compressionOf,
+  decompress,
+  layerCompressionOf,
+} from '../../../runtime/base/image-archive/compression.ts';
+import { type Content, contentOfFile, piecesOf } from '../../../runtime/base/image-archive/content.ts';
 import {
   blobName,
   type Descriptor,
@@ -21,8 +26,8 @@ import {
 } from '../../../runtime/base/image-archive/image-archive.ts';
 import { messageOf } from '../../../runtime/base/message-of.ts';
 import { BuildError } from '../../base/build-error.ts';
-import { openCache } from '../../base/cache/cache.ts';
-import { plainArchive } from './plain-archive.ts';
+import { type Cache, cached, openCache } from '../../base/cache/cache.ts';
+import { sha256OfFile } from '../disk/write-disk.ts';
 
 export interface OciLayout extends Pick<ImageArchive, 'manifests' | 'find'> {
   /** The name for error messages. */
@@ -141,4 +146,16 @@ function checkDigest(layout: OciLayout, name: string, wanted: string, hex: strin
 /** An error about an archive that the recipe names. */
 export function problem(path: string, text: string, options?: ErrorOptions): BuildError {
   return new BuildError('recipe', `images: the archive ${path} cannot be used: ${text}.`, options);
+}
+
+/** Returns the file itself if it is not compressed. */
+async function plainArchive(file: string, cache: Cache): Promise<string> {
+  const content = contentOfFile(file);
+  const format = compressionOf(content);
+  if (format === null) return file;
+  const name = 'image.tar';
+  const directory = await cached(cache, 'image-archives', await sha256OfFile(file), (output) =>
+    pipeline(decompress(content, format), createWriteStream(path.join(output, name))),
+  );
+  return path.join(directory, name);
 }

@@ -1,11 +1,9 @@
 /** Finds fields of a recipe that are valid individually but contradict each other. Pure. */
-
 import { type Conflict, findConflicts } from '../../../runtime/config/conflicts.ts';
 import { duplicates, networkConflicts } from '../../../runtime/config/machine/network-conflicts.ts';
 import { configSchema } from '../../../runtime/config/schema.ts';
 import { minDataBytes } from '../disk/data-partition.ts';
 import { targetOf } from '../targets.ts';
-import { deviceConflicts } from './device-conflicts.ts';
 import { moduleSets } from './module-sets.ts';
 import { packageConflicts } from './package-conflicts.ts';
 import { type Recipe, recipeFields } from './schema.ts';
@@ -146,4 +144,27 @@ function fileConflicts(files: Recipe['files'], field: Path): Conflict[] {
       (path) => `${path} is listed twice`,
     ),
   ];
+}
+
+/** Finds settings for HATs, radios and modems that a recipe cannot have. */
+function deviceConflicts({ target, board, kernel, network }: Recipe): readonly Conflict[] {
+  const found: Conflict[] = [];
+  const add = (field: string, message: string): void => void found.push({ path: field.split('.'), message });
+  if (board !== undefined && !target.startsWith('raspberry-pi'))
+    add('board', 'is only for a Raspberry Pi: remove it');
+  if (board?.buses.includes('spi') && target === 'raspberry-pi-5')
+    add('board.buses', 'Debian’s kernel has no driver for the SPI of a Raspberry Pi 5: remove "spi"');
+  if (kernel.wifiDrivers !== undefined && network.wifi === undefined)
+    add('kernel.wifiDrivers', 'has no effect without Wi-Fi: add "network: { wifi: {} }"');
+  if (network.secondUplink !== undefined && target === 'cloud')
+    add('network.secondUplink', 'needs the drivers of PCs: set "target: generic", or remove it');
+  if (network.secondUplink?.link?.startsWith('wlan') && network.wifi === undefined)
+    add('network.secondUplink.link', 'needs Wi-Fi: add network.wifi');
+  for (const field of ['pin', 'password'] as const)
+    if (network.secondUplink?.modem?.[field] !== undefined)
+      add(
+        `network.secondUplink.modem.${field}`,
+        'would be readable in the image: give it to each machine, in machine.yaml',
+      );
+  return found;
 }

@@ -19,7 +19,7 @@ import {
   makeDevice,
   makeKernelImage,
 } from '../../../runtime/machine/updates/testing/update.ts';
-import { leaveFiles } from '../boot/leave-files.ts';
+import { leaveFiles } from '../boot/initrd.ts';
 
 /** Slot a runs 1.0, and slot b has 0.9. */
 function openMachine(t: Test, bootChain: ImageFacts['bootChain'], lines = [quotaSupportLine, formatsLine]) {

@@ -3,7 +3,7 @@ import path from 'node:path';
 import t, { type Test } from 'tap';
 import { publicKeyOf } from '../../../runtime/machine/updates/source/signed-document.ts';
 import { followRoots } from '../../fleet/testing/read-source.ts';
-import { addUpdateRoot } from './add-update-root.ts';
+import { addUpdateRoot } from './build-keys.ts';
 import { developmentKeys, developmentSource } from './development-keys.ts';
 import { completeKeyDirectory, createKeyDirectory, readKeyDirectory } from './key-directory.ts';
 import { readPrivateKey } from './key-files.ts';

@@ -6,11 +6,18 @@ import { createReadStream } from 'node:fs';
 import { stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { buildTree, hashBlockBytes, hashBlocks } from '../../../runtime/machine/updates/hash-tree.ts';
+import {
+  coffBytes,
+  headerPointerOffset,
+  sectionBytes,
+  sectorBytes,
+} from '../../../runtime/machine/updates/kernel-image.ts';
 import { inBlocks } from '../../../runtime/machine/updates/slot-writer.ts';
-import { encodeSections } from './encode-sections.ts';
 import type { UpdateSource } from './write-update.ts';
 
 const salt = Buffer.from('trivet');
+
+const headerOffset = 64;
 
 export function fileSlotSources(directory: string): UpdateSource[] {
   return (['root', 'verity', 'kernel'] as const).map((kind) => ({ kind, file: path.join(directory, kind) }));
@@ -30,4 +37,25 @@ export async function describeRoot(directory: string, osRelease: string): Promis
   const sections = { '.osrel': osRelease, '.cmdline': `roothash=${rootHash} trivet.verity=${verity}` };
   await writeFile(path.join(directory, 'kernel'), encodeSections(sections));
   return rootHash;
+}
+
+/** Writes a PE file without code, whose sections `runtime/machine/updates/kernel-image.ts` can read. */
+function encodeSections(sections: Readonly<Record<string, string>>): Buffer {
+  const head = Buffer.alloc(sectorBytes);
+  head.write('MZ');
+  head.writeUInt32LE(headerOffset, headerPointerOffset);
+  head.write('PE', headerOffset);
+  head.writeUInt16LE(Object.keys(sections).length, headerOffset + 6);
+  let offset = head.length;
+  const contents = Object.entries(sections).map(([name, text], index) => {
+    const [content, at] = [Buffer.from(text), headerOffset + coffBytes + index * sectionBytes];
+    head.write(name, at);
+    // These are the sizes in memory and in the file, and the place in the file.
+    head.writeUInt32LE(content.length, at + 8);
+    head.writeUInt32LE(content.length, at + 16);
+    head.writeUInt32LE(offset, at + 20);
+    offset += content.length;
+    return content;
+  });
+  return Buffer.concat([head, ...contents]);
 }

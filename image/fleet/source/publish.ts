@@ -4,7 +4,11 @@
  */
 import { existsSync, mkdirSync } from 'node:fs';
 import path from 'node:path';
-import type { ChannelIndex, VersionEntry } from '../../../runtime/machine/updates/source/channel-index.ts';
+import type {
+  ChannelIndex,
+  FileEntry,
+  VersionEntry,
+} from '../../../runtime/machine/updates/source/channel-index.ts';
 import { rootPath } from '../../../runtime/machine/updates/source/root-document.ts';
 import { BuildError } from '../../base/build-error.ts';
 import { lockDirectory } from '../../base/process/directory-lock.ts';
@@ -21,6 +25,7 @@ import {
 } from './change-index.ts';
 import { checkReadable, checkUpdates, checkWithdrawn } from './check-changes.ts';
 import { findUpdates } from './find-updates.ts';
+import { makePatches, type PatchesOptions } from './make-patches.ts';
 import { type PublishedIndexes, readIndexes } from './read-indexes.ts';
 import { type CheckedUpdate, readUpdate } from './read-update.ts';
 import { removeReplaced } from './remove-replaced.ts';
@@ -30,10 +35,10 @@ import {
   deleteOtherFiles,
   requireSameRoots,
   storeUpdate,
+  updatePath,
   writeIndex,
   writeRoots,
 } from './source-directory.ts';
-import { makeEntry } from './version-entry.ts';
 
 export interface PublishOptions {
   readonly directory: string;
@@ -187,4 +192,28 @@ async function makeIndex(
 
 function filesOf({ versions }: ChannelIndex): readonly string[] {
   return versions.flatMap(({ file, patches }) => [file.path, ...patches.map((patch) => patch.path)]);
+}
+
+/** Makes the entry of an update in an index. The update file must already be stored in the source. */
+async function makeEntry(
+  update: CheckedUpdate,
+  share: number,
+  options: PatchesOptions,
+): Promise<VersionEntry> {
+  const { manifest, keyFingerprint, protocol, sizeBytes, sha256 } = update;
+  const { name, architecture, target, version, encryptedFor } = manifest;
+  const file: FileEntry = { path: updatePath(sha256), sizeBytes, sha256 };
+  const patches = await makePatches(update, options);
+  return {
+    name,
+    architecture,
+    target,
+    version,
+    protocol,
+    file,
+    ...(encryptedFor && { encryptedFor }),
+    ...(keyFingerprint && { keyFingerprint }),
+    share,
+    patches,
+  };
 }

@@ -6,7 +6,7 @@ import { readIndex } from '../../../runtime/machine/updates/source/channel-index
 import { chooseUpdate } from '../../../runtime/machine/updates/source/choose-update.ts';
 import { followRoots } from '../../../runtime/machine/updates/source/root-document.ts';
 import { parseSignedDocument } from '../../../runtime/machine/updates/source/signed-document.ts';
-import { addUpdateRoot } from '../../builder/signing/add-update-root.ts';
+import { addUpdateRoot } from '../../builder/signing/build-keys.ts';
 import { developmentKeys, developmentSource } from '../../builder/signing/development-keys.ts';
 import { fingerprintOfDirectory } from '../../builder/signing/find-keys.ts';
 import { readKeyDirectory } from '../../builder/signing/key-directory.ts';

@@ -2,8 +2,8 @@ import t from 'tap';
 import { configSchema } from '../../../runtime/config/schema.ts';
 import { proxyEnvironment } from './agent-environment.ts';
 import { addresses, agentSettings, type ClusterPlan } from './cluster-plan.ts';
+import { skippedFields } from './prepare-cluster.ts';
 import { formatListener, parsePublishedPort, validateTargets } from './published-ports.ts';
-import { skippedFields } from './skipped-settings.ts';
 
 t.test('a local node keeps the settings of a recipe, but nothing that leads to the real site', async (t) => {
   const cluster = {

@@ -5,8 +5,8 @@ import { manifestsFile } from '../../../runtime/components/manifests/read/manife
 import { imagesDirectory } from '../../builder/containers/make-images.ts';
 import { placeText } from '../../builder/root/place.ts';
 import { exchangeFiles, listImageFolders, planLiveChange } from './live-change.ts';
-import { explainRestart } from './restart-reason.ts';
 import { stalePodsIn } from './stale-pods.ts';
+import { explainRestart } from './update-cluster.ts';
 
 const directory = t.testdir();
 const named = (tag: number): string => `trivet.local/web:${tag}`;

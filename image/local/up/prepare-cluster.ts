@@ -4,12 +4,11 @@ import path from 'node:path';
 import { parse } from 'yaml';
 import { provideOperatorKey } from '../../../runtime/cluster/operator/operator-key.ts';
 import { openCache } from '../../base/cache/cache.ts';
-import { agentDirectory, type ClusterPlan, pathsOf } from './cluster-plan.ts';
+import { agentDirectory, type ClusterPlan, pathsOf, replacedSettings } from './cluster-plan.ts';
 import { newSecret } from './local-secret.ts';
 import { placeTree } from './node-programs.ts';
 import { placeNodeSystem } from './node-system.ts';
 import { readLocalRecipe } from './read-local-recipe.ts';
-import { skippedFields } from './skipped-settings.ts';
 
 export interface ClusterOptions
   extends Omit<ClusterPlan, 'recipeName' | 'settings' | 'secret' | 'operatorKey'> {
@@ -25,6 +24,22 @@ export interface PreparedCluster {
   /** The fields of the recipe that have no effect. */
   readonly skipped: readonly string[];
 }
+
+/** Fields that only name or package an image. Nobody expects them to change a running cluster. */
+const ofBuild = [
+  'extends',
+  'name',
+  'version',
+  'architecture',
+  'target',
+  'debian',
+  'formats',
+  'keys',
+  'strict',
+  'edition',
+];
+const ofAgent = ['cluster', 'node', 'agent', 'addons'];
+const ofNodes = ['images', 'manifests', 'registries', 'certificates'];
 
 /** @param running the read-only files of the running version, whose unchanged images are used again */
 export async function prepareCluster(
@@ -62,4 +77,31 @@ export async function prepareCluster(
       ...(hasOneCopy ? ['the second copy of replicated volumes'] : []),
     ],
   };
+}
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/**
+ * Any field that is not known to apply counts as skipped, so a new field is never ignored silently.
+ * @param written the recipe's fields, without defaults
+ */
+export function skippedFields(written: Fields, isApiOnly: boolean, hasSlots = false): readonly string[] {
+  const applied = [...ofBuild, ...ofAgent, ...(isApiOnly ? [] : ofNodes)];
+  const inner = replacedSettings(hasSlots).flatMap((name) => [name, `agent.${name}`]);
+  const sections = hasSlots ? ['kernel', 'update'] : ['kernel'];
+  const others = Object.keys(written).filter((name) => !sections.includes(name) && !applied.includes(name));
+  const ofSections = sections
+    .flatMap((section) => Object.keys(written[section] ?? {}).map((name) => `${section}.${name}`))
+    .filter((name) => name !== 'update.healthSeconds');
+  const candidates = new Set([...others, ...ofSections, ...inner]);
+  return [...candidates].filter((name) => isSet(written, name)).sort();
+}
+
+function isSet(fields: Fields, name: string): boolean {
+  const value = name
+    .split('.')
+    .reduce<unknown>((parent, key) => (parent as Fields | undefined)?.[key], fields);
+  return (
+    value !== undefined && value !== null && (typeof value !== 'object' || Object.keys(value).length > 0)
+  );
 }

@@ -2,18 +2,24 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { manifestsFile } from '../../../runtime/components/manifests/read/manifest-list.ts';
 import { BuildError } from '../../base/build-error.ts';
+import { differences } from '../../builder/application/differences.ts';
 import { listBorrowed } from './agent-environment.ts';
-import { pathsOf } from './cluster-plan.ts';
+import { agentDirectory, pathsOf } from './cluster-plan.ts';
 import { controlAt } from './control-socket.ts';
 import type { LaunchedCluster, LaunchOptions } from './launch-cluster.ts';
+import { changedFiles, planLiveChange } from './live-change.ts';
+import type { NextVersion } from './next-version.ts';
 import { prepareCluster } from './prepare-cluster.ts';
-import { explainRestart } from './restart-reason.ts';
 import type { SupervisorRequests } from './supervisor.ts';
 
 export interface UpdateOptions extends Omit<LaunchOptions, 'nodes' | 'kubeconfig'> {
   readonly nodes: number | undefined;
 }
+
+/** Further reasons are left out. */
+const maxReasons = 3;
 
 /** Omitted options keep their values. Given ones must be the cluster's own, except for new ports. */
 export async function updateCluster({
@@ -77,4 +83,28 @@ export async function updateCluster({
   } finally {
     rmSync(next, { recursive: true, force: true });
   }
+}
+
+type Version = Pick<NextVersion, 'system' | 'settings'>;
+
+/** Returns a clause, such as "the setting node.labels has changed". */
+export function explainRestart(running: Version, next: Version): string {
+  const reasons = new Set([
+    ...differences(running.settings, next.settings).map(
+      ({ path }) => `the setting ${path.slice(0, 3).join('.')} has changed`,
+    ),
+    ...changedFiles(running.system, next.system).map(explainFile),
+  ]);
+  if (reasons.size > 0) return [...reasons].slice(0, maxReasons).join(', and ');
+  return planLiveChange(running.system, next.system) === null
+    ? 'a pulled image has new content under its old tag'
+    : 'a Job or a pod without a controller uses an image that has changed under its old tag';
+}
+
+function explainFile(file: string): string {
+  if (file.endsWith('/os-release'))
+    return 'the recipe’s "version" has changed (trivet up needs no higher one)';
+  if (file.startsWith(agentDirectory)) return 'Trivet itself has changed';
+  if (`/${file}` === manifestsFile) return 'the recipe has its first manifests, or none any more';
+  return `the nodes’ file /${file.replace('usr/share/factory/', '')} has changed`;
 }

@@ -2,12 +2,13 @@
  * Checks the content of the partitions: the boot partition, its signed programs, and the root with its hash
  * tree.
  */
-
 import type { X509Certificate } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { PartitionTable } from '../../../runtime/base/formats/gpt/gpt.ts';
 import { sectorSize } from '../../../runtime/base/formats/gpt/layout.ts';
+import { decodeSelection } from '../../../runtime/machine/updates/pi-firmware/slot-selection.ts';
+import { unpackKernel } from '../../../runtime/machine/updates/pi-firmware/unpack-kernel.ts';
 import { BuildError } from '../../base/build-error.ts';
 import { isForPiFirmware } from '../../builder/boot/volume-label.ts';
 import { copyRange } from '../../builder/disk/copy-range.ts';
@@ -15,14 +16,12 @@ import { readProgramSignature } from '../../builder/signing/authenticode.ts';
 import { damagedEnrolmentFiles, enrolmentNames, readEnrolmentFile } from '../../builder/signing/enrolment.ts';
 import { readCertificate } from '../../builder/signing/key-files.ts';
 import { runTool, type Tools } from '../../builder/tools/tools.ts';
-import type { BootPartition } from '../inspect/boot-partition.ts';
-import { readBootPartition } from '../inspect/boot-partition.ts';
-import type { ImageFile } from '../inspect/image-file.ts';
+import { type BootPartition, readBootPartition } from '../inspect/boot-partition.ts';
+import { type ImageFile, readOptional } from '../inspect/image-file.ts';
 import { readKernelImage } from '../inspect/inspect.ts';
 import { checkBiosLoader } from './bios-check.ts';
 import { checkDescription } from './description-check.ts';
 import { expectedCertificate, type KeySource } from './expected-keys.ts';
-import { checkFirmwareFiles } from './firmware-check.ts';
 import { type CheckResult, failed, fetchAgain, passed, runCheck } from './result.ts';
 
 export interface ContentOptions {
@@ -198,4 +197,21 @@ async function extract(options: ContentOptions, name: string): Promise<string> {
   const [from, size] = [partition.firstLba * sectorSize, partition.sectors * sectorSize];
   await copyRange(options.image.rawFile, from, size, output);
   return output;
+}
+
+/**
+ * A Raspberry Pi 5 starts unsigned copies of the kernel image's sections, so these must match the image.
+ * @param directory has the files of the boot partition.
+ */
+export function checkFirmwareFiles(directory: string): Promise<CheckResult> {
+  const name = 'unpacked kernel';
+  const read = async (file: string) => (await readOptional(path.join(directory, file))) ?? Buffer.alloc(0);
+  return runCheck(name, async () => {
+    if (decodeSelection(await read('config.txt'))?.good !== 'a')
+      return failed(name, 'config.txt does not begin with the selection of slot a', fetchAgain);
+    for (const [file, content] of unpackKernel(await read('EFI/Linux/trivet-a.efi')))
+      if (!content.equals(await read(`trivet/a/${file}`)))
+        return failed(name, `trivet/a/${file} differs from the signed kernel image`, fetchAgain);
+    return passed(name, 'kernel, initrd and command line equal those in the signed kernel image');
+  });
 }

@@ -1,6 +1,6 @@
 /** Creates the objects that all modules of a member node share. */
-
 import type { BackgroundFiles } from '../../base/files/background-files.ts';
+import { monotonicNow } from '../../base/host/time.ts';
 import { systemVersion } from '../../base/version.ts';
 import type { AddressKeeper } from '../../cluster/address-keeper.ts';
 import type { RenewableCredentials } from '../../cluster/certificates/renewable-credentials.ts';
@@ -19,11 +19,11 @@ import type { Replica } from '../../datastore/replica.ts';
 import type { ReplicatedCore } from '../../datastore/replicated-core.ts';
 import type { StateView } from '../../datastore/state-machine/reading.ts';
 import type { StorageThread } from '../../datastore/storage-thread.ts';
+import { readSystemStatus } from '../../machine/updates/status.ts';
 import type { PeerGate } from '../../peers/gate.ts';
 import type { RaftLinks } from '../../peers/raft-links.ts';
 import type { RpcLinks } from '../../peers/rpc-links.ts';
 import type { MemberNodeOptions } from './member-options.ts';
-import { watchTrial } from './trial.ts';
 
 /** The opened storage and connections of a member. */
 export interface MemberParts {
@@ -44,6 +44,8 @@ export interface MemberParts {
  * time is then stored often.
  */
 const exactBelowHours = 24;
+
+const lookEveryMilliseconds = 10_000;
 
 /**
  * @param knownApiKeys returns the digest of the API keys that this node has. It is called when the node
@@ -118,5 +120,24 @@ export function openMemberContext(
     addresses,
     removed,
     log,
+  };
+}
+
+/**
+ * Finds out whether this machine's version is on trial. After an update, the new version is on trial until it
+ * has proved its health. If the trial fails, the previous version runs again. Returns a function that tells
+ * whether the version is on trial. Once that function has returned false, it does not check again, because no
+ * new trial begins before the machine restarts.
+ */
+function watchTrial(read: () => { readonly state: string } | null = readSystemStatus): () => boolean {
+  let isOnTrial = true;
+  let lookedMilliseconds = Number.NEGATIVE_INFINITY;
+  return () => {
+    const now = monotonicNow();
+    if (isOnTrial && now - lookedMilliseconds >= lookEveryMilliseconds) {
+      lookedMilliseconds = now;
+      isOnTrial = read()?.state === 'trial';
+    }
+    return isOnTrial;
   };
 }

@@ -1,4 +1,6 @@
 /** Opens the connection for a request: directly or through a proxy, with TLS if the URL asks for it. */
+
+import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { isIP, type Socket } from 'node:net';
@@ -9,7 +11,6 @@ import { dateNow } from '../host/time.ts';
 import { connectTls } from '../host/tls.ts';
 import { type Address, dial } from './dial.ts';
 import { codeOf, HttpError, reasonOf, StatusError } from './http-error.ts';
-import { checkNamesake, selfSignedCode } from './namesake-authority.ts';
 import { proxyFor } from './proxy.ts';
 import { dropNodeAdvice, type Trust, withTrust } from './trust.ts';
 import { hostOf, loginHeader, portOf } from './url-parts.ts';
@@ -37,6 +38,12 @@ export interface Route {
   readonly trust?: Trust | undefined;
   readonly address?: Address | undefined;
 }
+
+/** OpenSSL's error for such a server. */
+const selfSignedCode = 'DEPTH_ZERO_SELF_SIGNED_CERT';
+const serverUsage = '1.3.6.1.5.5.7.3.1';
+/** The OID of name constraints in DER. They are not evaluated here, so a CA that has them is not trusted. */
+const nameConstraints = Buffer.from('0603551d1e', 'hex');
 
 /** For an `http:` URL with a proxy, the connection ends at the proxy. */
 export function connect(url: URL, route: Route, signal: AbortSignal): Promise<Socket> {
@@ -145,4 +152,45 @@ async function passProxy(proxy: URL, url: URL, signal: AbortSignal): Promise<Soc
     const verb = error instanceof StatusError ? 'answers' : 'fails with';
     throw new HttpError('PROXY_FAILED', `the proxy ${verb} ${reasonOf(error)}`);
   }
+}
+
+interface Expectation {
+  /** The trusted certificates, in PEM. */
+  readonly bundle: string;
+  readonly host: string;
+  readonly nowMilliseconds: number;
+}
+
+/**
+ * Verifies a server whose certificate has the same subject as its CA. Knative's library makes such pairs for
+ * the webhooks of many programs. Go accepts them. OpenSSL takes the server's certificate for a self-signed
+ * one, and never looks at the CA. So `connect.ts` calls this check in place of OpenSSL's. Returns why the
+ * server is not trusted; null if a CA of the bundle has directly issued its certificate.
+ */
+function checkNamesake(
+  leaf: X509Certificate | undefined,
+  { bundle, host, nowMilliseconds }: Expectation,
+): Error | null {
+  const refuse = (code: string, message: string) => Object.assign(new Error(message), { code });
+  const issuers = (bundle.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [])
+    .map((pem) => new X509Certificate(pem))
+    .filter((ca) => ca.ca && !ca.raw.includes(nameConstraints) && isForServers(ca))
+    .filter((ca) => leaf?.issuer === ca.subject && leaf.verify(ca.publicKey));
+  if (leaf === undefined || issuers.length === 0) return refuse(selfSignedCode, 'self-signed certificate');
+  const isCurrent = ({ validFromDate, validToDate }: X509Certificate): boolean =>
+    validFromDate.getTime() <= nowMilliseconds && nowMilliseconds <= validToDate.getTime();
+  if (!isCurrent(leaf) || !issuers.some(isCurrent))
+    return refuse('CERT_HAS_EXPIRED', 'certificate has expired or is not yet valid');
+  if (!isForServers(leaf)) return refuse('INVALID_PURPOSE', 'unsuitable certificate purpose');
+  const name = isIP(host)
+    ? leaf.checkIP(host)
+    : leaf.checkHost(host, { subject: 'never', partialWildcards: false });
+  return name === undefined
+    ? refuse('ERR_TLS_CERT_ALTNAME_INVALID', `${host} is not among the certificate's altnames`)
+    : null;
+}
+
+/** Node's `keyUsage` is the extended key usage. A certificate without one is good for every purpose. */
+function isForServers({ keyUsage }: X509Certificate): boolean {
+  return keyUsage?.includes(serverUsage) ?? true;
 }

@@ -2,7 +2,9 @@
  * Gives the operator a shell on their own computer in which kubectl and `trivet` reach one site through the
  * relay. The relay could show any machine, so nothing is trusted at first use here.
  */
-import { setMaxListeners } from 'node:events';
+
+import { spawn } from 'node:child_process';
+import { once, setMaxListeners } from 'node:events';
 import { mkdtempSync, readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -18,7 +20,6 @@ import { openOperator } from '../remote-session.ts';
 import type { Input } from '../words/command.ts';
 import { CommandError, usageError } from '../words/command-error.ts';
 import { openRelayLink } from './relay-link.ts';
-import { runShell } from './run-shell.ts';
 import { type SiteMachine, SiteMachines } from './site-machines.ts';
 
 export interface SiteToReach {
@@ -150,4 +151,23 @@ function forgetPorts(directory: string, cluster: string, machines: readonly Site
   const servers = before?.servers.filter((one) => !machines.some(({ peerPort }) => local(peerPort) === one));
   if (before === undefined || servers === undefined || servers.length === before.servers.length) return;
   known.save({ ...before, servers: servers.length > 0 ? servers : before.servers.slice(0, 1) });
+}
+
+/**
+ * Runs the operator's shell or command with further variables. Resolves with the exit code. @param command
+ * empty for a shell
+ */
+async function runShell(command: readonly string[], variables: NodeJS.ProcessEnv): Promise<number> {
+  const { SHELL, ComSpec } = process.env;
+  const [program = SHELL || ComSpec || 'sh', ...words] = command;
+  const child = spawn(program, words, { stdio: 'inherit', env: { ...process.env, ...variables } });
+  // The terminal sends Ctrl-C to the child too.
+  process.on('SIGINT', () => {});
+  // An interactive shell ignores SIGTERM.
+  for (const name of ['SIGTERM', 'SIGHUP'] as const)
+    process.on(name, () => child.kill(command.length === 0 ? 'SIGHUP' : name));
+  const [code] = await once(child, 'exit').catch(() => {
+    throw new CommandError(`${program} cannot be started: check its name, and your PATH.`);
+  });
+  return code ?? 1;
 }

@@ -7,18 +7,21 @@
 import { machineInterfaces } from '../../base/cluster-network.ts';
 import { os } from '../../base/host/system.ts';
 import { clearInterval, clearTimeout, monotonicNow, setInterval, setTimeout } from '../../base/host/time.ts';
+import { recentResults } from '../../base/recent-results.ts';
 import {
   type Announcement,
   encodeAnnouncement,
   encodeFarewell,
   encodeQuestion,
   encodeServiceList,
+  type HeardPacket,
   type LinkAddresses,
+  readAddresses,
+  readPacket,
 } from './announcement.ts';
 import type { Hint, HintSource } from './hints.ts';
 import { findLinks, type Link, type LinkChoice } from './links.ts';
 import { MdnsSocket } from './mdns-socket.ts';
-import { packetCache } from './packet-cache.ts';
 
 const lookMilliseconds = 1_000;
 /**
@@ -37,6 +40,9 @@ export interface MdnsOptions {
   readonly own: Announcement;
   readonly links: LinkChoice;
 }
+
+/** A full cache is cleared, so that a flood of different packets cannot fill the memory. */
+const maxPackets = 128;
 
 /** Starts announcing and listening. Only announcements with the name of this node's cluster become hints. */
 export function startMdns({ own, links: choice }: MdnsOptions, onHint: (hint: Hint) => void): HintSource {
@@ -186,4 +192,25 @@ class Speaker {
     this.#saidAt = monotonicNow();
     this.#socket.send(this.#announcement);
   }
+}
+
+interface ReadPacket {
+  /** Null if the packet is invalid, or has nothing to do with nodes. */
+  readonly packet: HeardPacket | null;
+  /** The addresses in an announcement. */
+  readonly addresses: readonly string[];
+}
+
+/**
+ * Remembers what the last packets of multicast DNS have said. Nodes repeat the same few packets every second
+ * while a member is missing, and decoding them would take a fifth of the core thread's time.
+ */
+function packetCache(): (bytes: Uint8Array) => ReadPacket {
+  const readText = recentResults(maxPackets, (text: string) => read(Buffer.from(text, 'latin1')));
+  return (bytes) => readText(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1'));
+}
+
+function read(bytes: Uint8Array): ReadPacket {
+  const packet = readPacket(bytes);
+  return { packet, addresses: packet?.kind === 'announcement' ? readAddresses(bytes) : [] };
 }

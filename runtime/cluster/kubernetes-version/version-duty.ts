@@ -1,9 +1,10 @@
 /**
  * The leader's duty to record the cluster's version of Kubernetes, and to refuse writes of outdated members.
  */
-
 import { explainEndedKubernetes, servedKubernetes } from '../../base/kubernetes-version.ts';
 import { electionFeature, protocolOfReport } from '../../base/previous-version.ts';
+import { decodeCommand } from '../../datastore/state-machine/command-codec.ts';
+import type { Operation } from '../../datastore/state-machine/model.ts';
 import type { Store } from '../../datastore/store.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import type { NodeId } from '../../raft/types.ts';
@@ -12,8 +13,8 @@ import { addFeatures, readFeatures } from '../members/features.ts';
 import { type ReportBook, roleIn } from '../members/reports.ts';
 import { readRoster } from '../members/roster.ts';
 import { readRanges } from '../network/ranges-record.ts';
+import { ownPrefix } from '../own-records.ts';
 import { requiredProtocol } from '../previous-records.ts';
-import { mayOutdatedWrite } from './outdated-writes.ts';
 import { kubernetesKey, storeKubernetesVersion } from './version-record.ts';
 
 interface Options {
@@ -22,6 +23,8 @@ interface Options {
   /** The datastore with the objects of the Kubernetes API. */
   readonly objects: Store;
 }
+
+const closedPrefixes = ['/registry/', `${ownPrefix}leaders/`];
 
 export class KubernetesDuty {
   readonly #options: Options;
@@ -73,4 +76,21 @@ export class KubernetesDuty {
     if (!readFeatures(context.replica.machine.view).includes(electionFeature))
       await addFeatures(context, [electionFeature]);
   }
+}
+
+/**
+ * Decides what a member may write if its protocol is too old (`base/protocol.ts`). It would drop new fields
+ * of objects, and as the leader of controllers it would stop them. It may write only its own Node, because it
+ * takes part in updates through that object.
+ */
+export function mayOutdatedWrite(command: Uint8Array, nodeName: string): boolean {
+  const body = decodeCommand(command)?.body;
+  const own = [`/registry/minions/${nodeName}`, `/registry/leases/kube-node-lease/${nodeName}`];
+  const isAllowed = (one: Operation): boolean => {
+    if (one.operation === 'range') return true;
+    if (one.operation === 'transaction') return [...one.success, ...one.failure].every(isAllowed);
+    const key = Buffer.from(one.key).toString('latin1');
+    return own.includes(key) || !closedPrefixes.some((prefix) => key.startsWith(prefix));
+  };
+  return body?.kind !== 'transaction' || [...body.success, ...body.failure].every(isAllowed);
 }

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { encodeCommand } from '../../datastore/state-machine/command-codec.ts';
-import { mayOutdatedWrite } from './outdated-writes.ts';
+import { mayOutdatedWrite } from './version-duty.ts';
 
 t.test('an outdated member writes its own Node and plain keys, but no other object', async (t) => {
   const mayDelete = (key: string): boolean => {

@@ -1,11 +1,9 @@
 /** Collects what this node knows about its cluster and its members, for `trivet status`. */
-
 import type { ClusterStatus, NodeStatus } from '../../admin/protocol.ts';
 import { derived } from '../../base/derived.ts';
 import { dateNow, monotonicNow } from '../../base/host/time.ts';
 import { previousVersion, protocolOfReport } from '../../base/previous-version.ts';
-import type { Problem } from '../../base/problems/problem.ts';
-import { problemIf, problemOf, reportedBy } from '../../base/problems/problem.ts';
+import { type Problem, problemIf, problemOf, reportedBy } from '../../base/problems/problem.ts';
 import { oldestProtocol } from '../../base/protocol.ts';
 import { version } from '../../base/version.ts';
 import type { LogIndex, NodeId, RaftStatus } from '../../raft/types.ts';
@@ -20,7 +18,6 @@ import { type ReportBook, roleIn } from './reports.ts';
 import type { RoleObserver } from './role-observer.ts';
 import { type Member, readRemoving, readTrustBundle } from './roster.ts';
 import { composeStatus } from './status.ts';
-import { witnessProblems } from './witness-problems.ts';
 
 export interface StatusSources {
   readonly book: ReportBook;
@@ -173,4 +170,37 @@ export class StatusObserver {
       ...(this.#observer.isWitness(member.id) && { isWitness: true }),
     };
   }
+}
+
+interface WitnessSite {
+  readonly members: readonly Pick<Member, 'name' | 'isWitness' | 'spareOnly'>[];
+  /** The setting `roles.voters`. */
+  readonly voters: number;
+}
+
+/** Finds witnesses that do not do what their owner expects. */
+export function witnessProblems({ members, voters }: WitnessSite): readonly Problem[] {
+  const witnesses = members.filter(({ isWitness }) => isWitness);
+  if (witnesses.length === 0) return [];
+  const names = witnesses.map(({ name }) => name).join(', ');
+  const ofCluster = (text: string) => [problemOf('WitnessMisplaced', 'Cluster', text)];
+  if (witnesses.length === members.length)
+    return ofCluster(
+      `No pod can run, because every member is a witness: ${names}. Add machines without node.witness.`,
+    );
+  if (voters === 1)
+    return ofCluster('A witness is of no use with one voter. For three: trivet config set roles.voters 3');
+  if (witnesses.length > voters / 2)
+    return ofCluster(
+      `${names} are witnesses, but ${voters} voters need at most ${(voters - 1) / 2}. Remove node.witness from a machine that can run pods, and restart it.`,
+    );
+  return witnesses
+    .filter(({ spareOnly }) => spareOnly)
+    .map(({ name }) =>
+      problemOf(
+        'WitnessMisplaced',
+        `Node ${name}`,
+        `The witness ${name} never votes, because it has joined with a token for spares. Remove it, reset it, and join with an ordinary token.`,
+      ),
+    );
 }

@@ -3,8 +3,8 @@ import t from 'tap';
 import type { NodeId, RaftStatus } from '../../raft/types.ts';
 import { chooseHeir } from '../heir.ts';
 import { CutOffWatch } from './cut-off.ts';
-import { WitnessHandOver } from './witness-hand-over.ts';
-import { witnessProblems } from './witness-problems.ts';
+import { WitnessHandOver } from './role-keeper.ts';
+import { witnessProblems } from './status-observer.ts';
 
 function lookAt(a: object = {}, b: object = {}) {
   const progress = Object.entries({ a, b, standby: {} }).map(([id, more]) => ({

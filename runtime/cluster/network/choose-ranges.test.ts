@@ -2,7 +2,7 @@ import t from 'tap';
 import { overlap, readAddressRange } from '../../base/cluster-network.ts';
 import { fc } from '../../testing/fast-check.ts';
 import { chooseRanges, findOverlap, type ObservedRanges } from './choose-ranges.ts';
-import { explainRanges } from './explain-ranges.ts';
+import { explainRanges } from './ranges-duty.ts';
 
 const nothing = { pods: null, services: null };
 const choose = (networks: readonly string[], more: Partial<ObservedRanges> = {}) =>

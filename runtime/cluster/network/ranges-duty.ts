@@ -4,13 +4,13 @@
  */
 import { usualRanges } from '../../base/cluster-network.ts';
 import { monotonicNow } from '../../base/host/time.ts';
+import type { WantedRanges } from '../../config/ranges-schema.ts';
 import type { Store } from '../../datastore/store.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { MemberContext } from '../member-context.ts';
 import type { Report, ReportBook } from '../members/reports.ts';
 import { readRoster } from '../members/roster.ts';
-import { chooseRanges, findOverlap } from './choose-ranges.ts';
-import { explainRanges } from './explain-ranges.ts';
+import { type ChosenRanges, chooseRanges, findOverlap, type MemberNetworks } from './choose-ranges.ts';
 import {
   type ClusterRanges,
   encodeRanges,
@@ -136,4 +136,29 @@ export class RangesDuty {
     };
     return readRoster(context.replica.machine.view).flatMap(({ id }) => reportOf(id) ?? []);
   }
+}
+
+/**
+ * Warns of ranges that do not fit the machines or the configuration any more.
+ * @returns full sentences for `status`
+ */
+export function explainRanges(
+  chosen: ChosenRanges,
+  wanted: WantedRanges,
+  members: readonly MemberNetworks[],
+): readonly string[] {
+  const changed = (['pods', 'services'] as const).flatMap((field) => {
+    const [own, other] = [chosen[field], wanted[field]];
+    if (own === null || other === undefined || own === other) return [];
+    return `The configuration sets cluster.network.${field} to ${other}, but this cluster has used ${own} since it began. This cannot change: set ${own}, or remove the field.`;
+  });
+  const lost = chosen.pods === null ? null : findOverlap(chosen.pods, members);
+  return [
+    ...changed,
+    ...(lost === null
+      ? []
+      : [
+          `${lost.name} is connected to the network ${lost.network}, but the cluster uses ${chosen.pods} for its pods: the machines and pods cannot reach all addresses of that network. Give the network other addresses, or connect the machine to another one.`,
+        ]),
+  ];
 }

@@ -7,9 +7,9 @@ import { statusOf } from '../problems/testing/statuses.ts';
 import { type AlertSettings, parseAlerts, stateOf } from './alert.ts';
 import { postedAlert } from './messages.ts';
 import { Notifier, type NotifierOptions } from './notifier.ts';
-import { observeSite } from './observe-site.ts';
 import type { Observation } from './plan-alerts.ts';
 import { findReceivers } from './receivers.ts';
+import { observeSite } from './watch-site.ts';
 
 const url = 'http://127.0.0.1/a';
 const site = (

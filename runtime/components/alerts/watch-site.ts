@@ -1,15 +1,20 @@
 /** Watches the whole site from one node. A ConfigMap tells the next such node what was already sent. */
 
+import { entryOf } from '../../base/problems/catalogue.ts';
+import type { Problem } from '../../base/problems/problem.ts';
 import { repeat } from '../../base/repeat.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import { applyConfigMap } from '../../kubernetes/client/object-records.ts';
 import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
+import { isOfWorkload, type Workloads } from '../problems/application-problems.ts';
 import { followWorkloads } from '../problems/follow-workloads.ts';
 import type { Statuses } from '../problems/read-statuses.ts';
+import { withApplications } from '../problems/site-problems.ts';
+import { statusProblems } from '../problems/status-problems.ts';
 import { alertsRecord, parseAlerts } from './alert.ts';
 import { Notifier, type NotifierOptions, roundMilliseconds, type StoredAlerts } from './notifier.ts';
-import { observeSite } from './observe-site.ts';
+import type { Observation } from './plan-alerts.ts';
 
 interface WatchOptions extends NotifierOptions {
   readonly client: ApiClient;
@@ -63,4 +68,41 @@ export async function watchSite(context: ControllerContext, options: WatchOption
   const everyMilliseconds = () => roundMilliseconds(options.settings());
   const failure = 'the list of alerts is not available';
   await repeat({ clock, log, signal, everyMilliseconds, failure }, round);
+}
+
+/**
+ * Lists the site's problems, and holds those that are unknown now, or only follow from another one.
+ * @param workloads null while they have not been listed
+ */
+export function observeSite({ own, others }: Statuses, workloads: Workloads | null): Observation {
+  const shown = statusProblems(own, others);
+  const problems = workloads ? withApplications(shown, workloads) : shown;
+  const keys = new Set(problems.map(({ key }) => key));
+  const offline = own.nodes.filter(({ online }) => !online).map(({ name }) => name);
+  const silent = new Set(own.nodes.flatMap(({ name, online }) => (online ? name : [])));
+  for (const { self } of [own, ...others]) silent.delete(self.name);
+  const running = new Set(
+    workloads?.cronJobs.flatMap(({ metadata, status }) =>
+      status?.active?.length ? `CronJobFailed/${metadata?.namespace}/${metadata?.name}` : [],
+    ),
+  );
+  const isOnlyOf = ({ kind, key, nodes }: Problem, names: readonly string[]): boolean =>
+    kind !== 'MachineOffline' &&
+    !keys.has(key) &&
+    nodes.length > 0 &&
+    nodes.every((name) => names.includes(name));
+  const isHeld = (problem: Problem): boolean => {
+    const { code, key } = problem;
+    if (!isOfWorkload(problem)) return isOnlyOf(problem, [...silent]);
+    if (workloads === null) return true;
+    if (code === 'ApplicationDegraded') return keys.has(key.replace(code, 'ApplicationDown'));
+    return running.has(key) && !keys.has(key);
+  };
+  const followsLoss = (problem: Problem): boolean =>
+    entryOf(problem.code).followsOffline || isOnlyOf(problem, offline);
+  return {
+    problems: problems.filter(({ severity }) => severity !== 'info'),
+    isHeld,
+    loss: { machines: offline, explains: followsLoss },
+  };
 }

@@ -2,7 +2,6 @@
  * Finds the site's key: in its Secret, or else in this machine's configuration. Keeps a copy on disk, so that
  * the machine can report after a restart without a quorum. A newer key goes into both places.
  */
-
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { readTextIfPresent, wipeFile } from '../../base/files/durable.ts';
@@ -12,17 +11,19 @@ import { addonSettings } from '../../config/addons/list.ts';
 import { siteKeyFile } from '../../config/member-file.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { CopyFiles } from '../../kubernetes/node/local-copy/copy-files.ts';
-import { Bucket } from '../bucket/bucket.ts';
+import { FleetError } from '../../machine/updates/source/fleet-error.ts';
+import { Bucket, contentOf } from '../bucket/bucket.ts';
 import { Pace } from '../bucket/pace.ts';
+import { replaceFile } from '../bucket/replace-file.ts';
 import type { ComponentContext } from '../component.ts';
-import type { KeyState } from './format/handover.ts';
+import { handoverSchema, type KeyState } from './format/handover.ts';
 import { idOf, type ReaderKey } from './format/keys.ts';
+import { maxFileBytes, pathOf } from './format/layout.ts';
 import { keySecretOf, parseSiteKey, type SiteKey } from './format/site-key.ts';
-import { type Preface, serialOf } from './format/trust.ts';
+import { type Preface, prefaceOf, readSigned, serialOf } from './format/trust.ts';
 import { learnPreface, mergeKeys, withNewAccess, withNewSeed } from './keys/advance-key.ts';
 import { machineKeyFile, openMachineKey } from './keys/machine-key.ts';
 import type { SiteAccess } from './keys/site.ts';
-import { tryAccess } from './keys/try-access.ts';
 import { fetchKeys } from './orders/fetch-order.ts';
 import { keyRef, readAccepted } from './own-objects.ts';
 
@@ -198,4 +199,24 @@ export class SiteIdentity {
       keeper: { learn, tags: { learned: '', request: '' }, denied: new Set() },
     };
   }
+}
+
+/**
+ * Tries a new credential or bucket, before the site lets go of the old one. Rejects unless the site could
+ * take orders and report with `next`.
+ */
+async function tryAccess(
+  key: SiteKey,
+  { old, next }: Readonly<Record<'old' | 'next', Bucket>>,
+): Promise<void> {
+  const get = (kind: 'configuration' | 'report') =>
+    next.send({ method: 'GET', path: pathOf(kind, key.name), maxBytes: maxFileBytes[kind] });
+  const { handover } = prefaceOf(contentOf(await get('configuration')));
+  if (readSigned(handover, handoverSchema, key.fleetKey)?.access?.number !== key.accessNumber)
+    throw new FleetError('The configuration in the bucket has other keys: trivet fleet keys sync');
+  // The site's policy allows no file for trials, so the last report is written once more.
+  const [path, found] = [pathOf('report', key.name), await get('report')];
+  const report =
+    found.status === 200 ? found.body : await old.get(path, maxFileBytes.report).catch(() => null);
+  await replaceFile(next, path, report ?? Buffer.alloc(0), found);
 }

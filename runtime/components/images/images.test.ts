@@ -23,7 +23,7 @@ import { callNode } from '../runner/node-calls.ts';
 import { blobOf, listParts, ownArchitecture } from './manifest.ts';
 import { fetchBlob, fetchBlobs, findHolders } from './peers/fetch-blobs.ts';
 import { Reservations, reservationMilliseconds } from './peers/reservations.ts';
-import { openThrottle } from './peers/throttle.ts';
+import { openThrottle } from './peers/serve-peers.ts';
 import { gatherLayers } from './pulls/prepare-pull.ts';
 import { siteSource } from './pulls/site-source.ts';
 import type { ImageSite } from './site.ts';

@@ -1,20 +1,23 @@
 /** Starts the addon `load-balancer`. One node assigns the addresses, and every node may hold some. */
 
-import { askHelper } from '../../base/helper.ts';
+import { derived } from '../../base/derived.ts';
+import { type AskHelper, askHelper } from '../../base/helper.ts';
 import { problemIf } from '../../base/problems/problem.ts';
 import { listedProblems } from '../../base/problems/sentences.ts';
 import { poolEntries, poolOf } from '../../config/addons/address-pool.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
+import { keepRules } from '../../kubernetes/network/keep-rules.ts';
+import { keepTables } from '../../kubernetes/network/kept-tables.ts';
 import { isShuttingDown } from '../../kubernetes/node/pods/is-shutting-down.ts';
 import type { ComponentContext, NodeServices, RunningComponent, Server } from '../component.ts';
 import { componentClient } from '../runner/rights.ts';
-import { closePorts } from './close-ports.ts';
 import { cloudWarnings, runFloating, unheldProblem } from './floating/run-floating.ts';
 import { place, readSiteLinks } from './floating/site-links.ts';
 import { type FollowedServices, followServices } from './follow-services.ts';
 import { HandOver } from './hand-over.ts';
+import { noVisitorRules, visitorRules } from './machine-ports.ts';
 import { withStatus } from './own-services.ts';
 import { type RunningAssignment, runAssignment } from './run-assignment.ts';
 
@@ -95,4 +98,41 @@ function rangeWarnings(entries: readonly string[]): readonly string[] {
 
 function clientOf(server: Server): ApiClient {
   return componentClient(server, 'trivet-load-balancer/1');
+}
+
+interface ClosedPorts {
+  /** False while ports are open that must be closed. The node must then take no address. */
+  readonly isReady: () => boolean;
+  readonly warnings: () => readonly string[];
+  readonly remove: () => Promise<unknown>;
+}
+
+/** Keeps the kernel's rules in step with the setting `managementPorts`. */
+function closePorts({ config, reservedPorts, clock, log, signal }: ComponentContext): ClosedPorts {
+  const wanted = derived(
+    () => [config()],
+    (now) => visitorRules(now, reservedPorts().keys()),
+  );
+  const ask: AskHelper = (request) => askHelper(request, config().containers.helper);
+  const tables = keepTables({ ask, clock, log, signal });
+  const { written, failure } = keepRules({ tables, clock, signal }, 'visitors', wanted);
+  let isWritten = false;
+  void written.then(() => {
+    isWritten = true;
+  });
+  return {
+    isReady: () => wanted() === noVisitorRules || isWritten,
+    warnings: () => {
+      const { managementPorts, ...settings } = addonSettings(config(), 'load-balancer');
+      if (managementPorts === 'open') return [];
+      if (poolEntries(settings).length === 0)
+        return [
+          'managementPorts=closed has no effect at the nodes’ own addresses: also set addresses=FIRST-LAST.',
+        ];
+      return failure()
+        ? [`managementPorts=closed is not in force on this node (${failure()}): see trivet logs system.`]
+        : [];
+    },
+    remove: () => ask({ operation: 'nft', input: noVisitorRules }).catch(() => null),
+  };
 }

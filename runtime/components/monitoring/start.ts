@@ -1,25 +1,40 @@
 /** Starts the addon `monitoring`. Every node offers its programs, and one node looks after the copies. */
-
 import { AdminRefusal } from '../../admin/server.ts';
-import type { Problem } from '../../base/problems/problem.ts';
-import { problemIf, thisNode } from '../../base/problems/problem.ts';
+import { addonImageReference } from '../../base/addon-images.ts';
+import { type Problem, problemIf, thisNode } from '../../base/problems/problem.ts';
 import { listedProblems } from '../../base/problems/sentences.ts';
 import { repeat, retry } from '../../base/repeat.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
+import { perform, removalOf, type Write } from '../../kubernetes/client/writes.ts';
+import { readRootImages } from '../../kubernetes/node/engine/root-images.ts';
 import { explainMissingPrograms } from '../addons/missing-programs.ts';
 import type { ComponentContext, NodeServices, RunningComponent, Server } from '../component.ts';
 import { componentClient } from '../runner/rights.ts';
-import { removeObjects } from './clean-up.ts';
 import { type Copy, explainCopies, findCopies } from './copies.ts';
-import { grantGrafana } from './grafana-access.ts';
+import { grafanaObjects, grantGrafana } from './grafana-access.ts';
 import { runHistory } from './history/run-history.ts';
-import type { GrafanaAccess } from './methods.ts';
-import { methods } from './methods.ts';
-import { namespace, noImage, ownName, queryPath, queryPort } from './names.ts';
-import { problemsOf } from './objects/shared-objects.ts';
-import { findImage, labelNode } from './own-node.ts';
+import { type GrafanaAccess, methods } from './methods.ts';
+import {
+  copyNames,
+  nameLabel,
+  namespace,
+  nodeLabel,
+  noImage,
+  ownName,
+  portLabel,
+  queryPath,
+  queryPort,
+} from './names.ts';
+import {
+  accessObjects,
+  configMapOf,
+  keySecretOf,
+  problemsOf,
+  refOf,
+  serviceOf,
+} from './objects/shared-objects.ts';
 import { runCopies } from './run-copies.ts';
 
 export { rights } from './rights.ts';
@@ -137,4 +152,53 @@ async function grafanaAccess({
 
 function clientOf(server: Server): ApiClient {
   return componentClient(server, `${ownName}/1`);
+}
+
+/** Removes the objects of the disabled addon. */
+async function removeObjects(client: ApiClient, withData: boolean): Promise<void> {
+  const data = [
+    ...copyNames.map((name) => refIn(resources.persistentVolumeClaims, { namespace, name })),
+    ...grafanaObjects.map(refOf),
+  ];
+  const refs = [
+    ...copyNames.map((name) => refIn(resources.deployments, { namespace, name })),
+    ...[serviceOf(''), configMapOf({}), problemsOf([]), keySecretOf(''), ...accessObjects].map(refOf),
+    ...(withData ? data : []),
+  ];
+  for (const ref of refs) await perform(client, { kind: 'remove', ref });
+  for (const { metadata } of (await client.list({ ...resources.nodes, namespace: '' })).items)
+    if (metadata.labels?.[nodeLabel] !== undefined)
+      await perform(client, labelWrite(metadata.name ?? '', null, null));
+}
+
+/** Returns the value for the label: the start of the image's digest, or `noImage`. */
+function findImage(directory: string): string {
+  const image = readRootImages(directory).images.find(
+    ({ name }) => name === addonImageReference('monitoring'),
+  );
+  return image?.config.digest.replace('sha256:', '').slice(0, 12) ?? noImage;
+}
+
+/** @param port null if the node's port for metrics is closed */
+async function labelNode(client: ApiClient, name: string, image: string, port: string | null): Promise<void> {
+  const { labels = {} } = (await client.get(refIn(resources.nodes, { name }))).metadata;
+  if (labels[nodeLabel] === image && (labels[portLabel] ?? null) === port) return;
+  // `trivet install` updates a machine without a restart, so its copy would go on with the old programs.
+  if (labels[nodeLabel] !== image) await removeOwnPods(client, name);
+  await perform(client, labelWrite(name, image, port));
+}
+
+async function removeOwnPods(client: ApiClient, name: string): Promise<void> {
+  const { items } = await client.list({
+    ...resources.pods,
+    namespace,
+    fieldSelector: `spec.nodeName=${name}`,
+  });
+  for (const pod of items)
+    if (pod.metadata.labels?.[nameLabel] === ownName) await perform(client, removalOf(resources.pods, pod));
+}
+
+function labelWrite(name: string, image: string | null, port: string | null): Write {
+  const body = { metadata: { labels: { [nodeLabel]: image, [portLabel]: port } } };
+  return { kind: 'patch', ref: refIn(resources.nodes, { name }), patch: { kind: 'merge', body } };
 }

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import t from 'tap';
 import { listenersOf } from './listeners.ts';
 import { formatSiteKeys } from './relay-config.ts';
-import { sshKeyOf } from './ssh-key.ts';
+import { sshKeyOf } from './site-key.ts';
 
 const siteOf = (name: string, seed: number) => ({
   listenerName: `site/${name}`,

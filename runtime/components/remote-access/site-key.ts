@@ -2,16 +2,29 @@
  * The site's key for the relay. The first machine that misses the Secret makes it, so that no image or bundle
  * has a key. Each machine keeps a copy on its disk, for a start without a quorum.
  */
+
+import { createPrivateKey } from 'node:crypto';
 import path from 'node:path';
+import { withLength } from '../../base/encoding/ssh-string.ts';
 import { randomBytes } from '../../base/host/random.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import { CopyFiles } from '../../kubernetes/node/local-copy/copy-files.ts';
 import type { NodeServices } from '../component.ts';
-import { type SshKey, seedBytes, sshKeyOf } from './ssh-key.ts';
 
 const metadata = { namespace: 'kube-system', name: 'trivet-remote-access' };
 export const keyRef = refIn(resources.secrets, metadata);
+
+interface SshKey {
+  /** As `ssh-ed25519 AAAA…`. */
+  readonly publicKey: string;
+  /** The content of a key file without a password. */
+  readonly privateKey: string;
+}
+
+const seedBytes = 32;
+const type = 'ssh-ed25519';
+const pkcs8Prefix = Buffer.from('302e020100300506032b657004220420', 'hex');
 
 export class SiteKey {
   /** Null until this machine has seen the Secret. */
@@ -56,4 +69,28 @@ export class SiteKey {
     this.#seed = seed;
     return true;
   }
+}
+
+export function sshKeyOf(seed: Buffer): SshKey {
+  const key = createPrivateKey({ key: Buffer.concat([pkcs8Prefix, seed]), format: 'der', type: 'pkcs8' });
+  const point = Buffer.from(key.export({ format: 'jwk' }).x ?? '', 'base64url');
+  const publicPart = strings(type, point);
+  // Two equal numbers show that the key was decrypted correctly. The last string is the comment.
+  const secret = Buffer.concat([Buffer.alloc(8), publicPart, strings(Buffer.concat([seed, point]), '')]);
+  const padding = Buffer.from([1, 2, 3, 4, 5, 6, 7]).subarray(0, -secret.length & 7);
+  const file = Buffer.concat([
+    Buffer.from('openssh-key-v1\0'),
+    strings('none', 'none', ''),
+    Buffer.from([0, 0, 0, 1]),
+    strings(publicPart, Buffer.concat([secret, padding])),
+  ]);
+  const lines = file.toString('base64').replace(/.{1,70}/g, '$&\n');
+  return {
+    publicKey: `${type} ${publicPart.toString('base64')}`,
+    privateKey: `-----BEGIN OPENSSH PRIVATE KEY-----\n${lines}-----END OPENSSH PRIVATE KEY-----\n`,
+  };
+}
+
+function strings(...values: readonly (string | Buffer)[]): Buffer {
+  return Buffer.concat(values.map((value) => withLength(Buffer.from(value))));
 }

@@ -8,7 +8,7 @@ import { makeDevice, makeUpdate, sha256 } from '../../machine/updates/testing/up
 import { imageInventory } from '../manifests/apply/inventory.ts';
 import { requestIn, trialRef } from '../manifests/state/verdicts.ts';
 import { serveRollout } from './requests.ts';
-import { serveRestart } from './serve-restart.ts';
+import { serveRestart } from './start.ts';
 import { openSite, until } from './testing/open-site.ts';
 import { Upload } from './upload.ts';
 

@@ -4,20 +4,20 @@
  * Pure.
  */
 
+import { isDeepStrictEqual } from 'node:util';
 import { compareVersions } from '../../base/version-order.ts';
 import type { TrialRequest } from '../manifests/state/verdicts.ts';
 import { isAwaited, planLateMachines } from './late-machines.ts';
-import { beginTurn, fromFile } from './next-turn.ts';
-import { withNotices } from './notices.ts';
-import type { RolloutObservation } from './observation.ts';
+import { barredFor, beginTurn, fromFile, fromSource } from './next-turn.ts';
+import { isRedundant, type RolloutMachine, type RolloutObservation } from './observation.ts';
 import { beginReturn, planReturn } from './plan-return.ts';
 import { planTurn } from './plan-turn.ts';
 import { beginSecondRound, doubtedVersions, secondRoundRequest } from './second-round.ts';
 import { isOvertaken, mayStillPass, undoRequest, verdictOn, withVerdicts } from './site-failures.ts';
-import { withGoals } from './site-version.ts';
+import { findCopy, missedGoal, protocolOfMachine, withGoals } from './site-version.ts';
 import { departureOf, type RolloutState } from './state.ts';
 import { returnLimitMilliseconds, type Step } from './step.ts';
-import { type Failure, type Skip, type Turn, wholeSite } from './turn.ts';
+import { type Ending, type Failure, type Skip, type Turn, wholeSite } from './turn.ts';
 import { explainLaggingWitness } from './witness-turn.ts';
 
 export interface RolloutPlan extends Step {
@@ -133,4 +133,46 @@ function withoutOldProblems(observation: RolloutObservation): RolloutState {
       machines.some(({ name, system }) => name === node && system?.version === version),
   );
   return { ...state, failures, stranded, setbacks, doubts, skipped: state.skipped.filter(isOpen) };
+}
+
+/**
+ * Finds what keeps a site behind until a person acts. `trivet status` shows it as problems. Returns the same
+ * state if nothing changes.
+ */
+function withNotices(observation: RolloutObservation): RolloutState {
+  const { state, machines, hasWindows, knownIndex, withoutIndex } = observation;
+  const moving = departureOf(state)?.node;
+  // While a machine restarts, the others can lack their copy for a moment.
+  const behind =
+    moving === undefined
+      ? machines.flatMap((machine) => explainBehind(observation, machine) ?? [])
+      : state.behind.filter(({ node }) => node !== moving);
+  const isAutomatic = !!knownIndex && withoutIndex === undefined;
+  const isAtRest = moving === undefined && !state.startedByOperator;
+  const lacksWindow = !hasWindows && !isRedundant(machines) && (isAtRest ? isAutomatic : state.lacksWindow);
+  const isSame = lacksWindow === state.lacksWindow && isDeepStrictEqual(behind, state.behind);
+  return isSame ? state : { ...state, behind, lacksWindow };
+}
+
+function explainBehind(observation: RolloutObservation, machine: RolloutMachine): Ending | null {
+  const { state, machines } = observation;
+  const { name: node, isOnline, system } = machine;
+  if (system?.state !== 'good') return null;
+  if (isOnline && (fromFile(observation, machine) ?? fromSource(observation, machine))) return null;
+  const goal = isOnline ? missedGoal(state, machine) : null;
+  if (goal !== null) {
+    const copy = findCopy(observation, machine, goal);
+    // A failed or skipped version has a problem of its own.
+    const isReported = barredFor(state, node).includes(goal.version);
+    return typeof copy === 'string' && !isReported ? { node, version: goal.version, reason: copy } : null;
+  }
+  const own = protocolOfMachine(machine);
+  const newest = fromSource(observation, machine, Infinity)?.version;
+  const isLast = machines.every((one) => one.system === null || protocolOfMachine(one) >= own);
+  if (newest === undefined || !isLast || newest === fromSource(observation, machine, own + 1)?.version)
+    return null;
+  const reason = isOnline
+    ? `It would skip a release of Trivet. Publish a version with protocol ${own + 1} too.`
+    : 'It is offline, and the site waits for it before the next release of Trivet. Switch it on, or remove it.';
+  return { node, version: newest, reason };
 }

@@ -1,6 +1,7 @@
 import type { ValidParams } from '../../admin/methods.ts';
 import type { RolloutAnswer } from '../../admin/protocol.ts';
 import { AdminRefusal } from '../../admin/server.ts';
+import type { RestartAnswer } from '../../admin/updates.ts';
 import { timeoutSignal } from '../../base/host/time.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { LiveConfig } from '../../config/live-config.ts';
@@ -10,23 +11,33 @@ import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
 import type { ImageFacts } from '../../machine/updates/device.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
 import { fleetSiteOf } from '../fleet/declaration.ts';
+import type { RolloutMember } from '../nodes/rollout-cluster.ts';
 import type { SourceFacts } from '../nodes/system-facts.ts';
+import { findOnlyCopies } from '../storage/incomplete-volumes.ts';
 import { rolloutCalls } from './calls.ts';
 import { followCountedHealth } from './counted-health.ts';
 import type { UpdatedMachine } from './machine.ts';
 import { methods } from './methods.ts';
-import { findLoss } from './observation.ts';
+import { findLoss, type RolloutRules } from './observation.ts';
 import { startOwnMachine } from './own-machine.ts';
+import { planRestart } from './plan-restart.ts';
 import { realMachine } from './real-machine.ts';
-import { readProblems, serveRollout } from './requests.ts';
-import { type RolloutSettings, runRollout } from './run-rollout.ts';
-import { type RestartSite, readMachines, serveRestart } from './serve-restart.ts';
+import { readProblems, retryVersions, serveRollout } from './requests.ts';
+import { machineOf, type RolloutSettings, runRollout } from './run-rollout.ts';
 import { serveCopy, serveSharedUpdate } from './shared-update.ts';
 import { wholeUrl } from './source-credentials.ts';
+import { changeStored } from './stored-state.ts';
 import { Upload } from './upload.ts';
 
 const userAgent = 'trivet-updates/1';
 const minuteMilliseconds = 60_000;
+
+interface RestartSite {
+  readonly client: ApiClient;
+  readonly node: string;
+  readonly members: readonly RolloutMember[];
+  readonly rules: RolloutRules;
+}
 
 export function start(context: ComponentContext): RunningComponent {
   return startRollout(
@@ -133,4 +144,32 @@ function settingsOf({ updates, addons }: LiveConfig): RolloutSettings {
       settleMilliseconds: settleMinutes * minuteMilliseconds,
     },
   };
+}
+
+/** Rejects with an `ApiError` if the API does not answer. */
+export async function serveRestart(
+  { client, node, members, rules }: RestartSite,
+  request: ValidParams<'update.restart'>,
+): Promise<RestartAnswer> {
+  const { machines, onlyCopies } = await readMachines(client, members);
+  const name = machines.find((one) => one.name === node)?.system?.name ?? '';
+  if (request.retry) await retryVersions(client, { name, version: request.version });
+  const seen = { ...request, node, machines, rules, onlyCopies };
+  let answer: RestartAnswer = { kind: 'now' };
+  await changeStored(client, (stored) => {
+    const { state, ...planned } = planRestart({ ...seen, ...stored });
+    answer = planned;
+    return state ? { state, text: planned.kind === 'wait' ? planned.text : stored.text } : {};
+  });
+  return answer;
+}
+
+/** Reads what `findLoss` needs, on any node. */
+async function readMachines(client: ApiClient, members: readonly RolloutMember[]) {
+  const nodes = await client.list({ ...resources.nodes, namespace: '' });
+  const volumes = await client.list({ ...resources.persistentVolumes, namespace: '' });
+  const machines = members.map((member) =>
+    machineOf(member, nodes.items.find(({ metadata }) => metadata.name === member.name) ?? null),
+  );
+  return { machines, onlyCopies: findOnlyCopies(volumes.items, members) };
 }

@@ -15,12 +15,14 @@ import {
   realpathSync,
 } from 'node:fs';
 import path from 'node:path';
+import { parseDocument } from 'yaml';
+import * as z from 'zod';
 import { findMisnamed } from '../misnamed.ts';
 import type { PlatformData } from './cloud.ts';
 import { readOpenStackMetadata } from './clouds/openstack.ts';
-import { userDataLimitBytes } from './collected.ts';
+import { cleanName, userDataLimitBytes } from './collected.ts';
+import { text } from './json-answers.ts';
 import { MetadataError } from './metadata-error.ts';
-import { readNoCloudMetadata } from './nocloud-metadata.ts';
 
 export interface ConfigDisk {
   readonly kind: 'nocloud' | 'config-drive';
@@ -33,6 +35,8 @@ const labels: readonly (readonly [label: string, kind: ConfigDisk['kind']])[] = 
   ['config-2', 'config-drive'],
 ];
 const mountMilliseconds = 20_000;
+
+const schema = z.object({ 'instance-id': text, 'local-hostname': text });
 
 /**
  * @param labelDirectory udev's links to devices by their labels
@@ -151,5 +155,23 @@ function listDirectory(directory: string): readonly string[] {
     return readdirSync(directory).sort();
   } catch {
     return [];
+  }
+}
+
+/**
+ * Reads the instance's names from the file `meta-data` of a NoCloud disk. The names are used in messages. The
+ * file is YAML, and may have any other fields.
+ */
+export function readNoCloudMetadata(bytes: Uint8Array | null): Pick<PlatformData, 'instanceId' | 'hostname'> {
+  const names = schema.safeParse(readYaml(Buffer.from(bytes ?? []).toString('utf8'))).data;
+  return { instanceId: cleanName(names?.['instance-id']), hostname: cleanName(names?.['local-hostname']) };
+}
+
+/** Ignores syntax errors. Null if the text has no value, for example because an alias has no anchor. */
+function readYaml(text: string): unknown {
+  try {
+    return parseDocument(text, { logLevel: 'silent', uniqueKeys: false }).toJS();
+  } catch {
+    return null;
   }
 }

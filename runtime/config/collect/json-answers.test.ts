@@ -3,8 +3,8 @@ import { fc } from '../../testing/fast-check.ts';
 import { readAzureCompute } from './clouds/azure.ts';
 import { readOpenStackMetadata } from './clouds/openstack.ts';
 import { cleanName, decodeCollected } from './collected.ts';
+import { readNoCloudMetadata } from './config-disk.ts';
 import { MetadataError } from './metadata-error.ts';
-import { readNoCloudMetadata } from './nocloud-metadata.ts';
 import { readTags, tagsSchema } from './tags.ts';
 
 const noTags = { peers: null, cluster: null, zone: null };

@@ -4,13 +4,12 @@
  * a MIME multipart. Other user data is not an error. Messages quote only marks and MIME types, because the
  * rest may contain secrets. Pure.
  */
-
-import { isMap, isScalar, parseDocument } from 'yaml';
+import { type Alias, type Document, isMap, isScalar, type Node, parseDocument, visit } from 'yaml';
 import { decodeText } from '../decode-text.ts';
+import { maxConfigCharacters } from '../schema.ts';
 import { describeSyntaxError, isBlock } from '../yaml-traps.ts';
 import { splitMime } from './mime.ts';
 import { unpack } from './packings.ts';
-import { withoutAliases } from './resolve-aliases.ts';
 
 export type UserData =
   | { readonly kind: 'configuration'; readonly text: string }
@@ -22,6 +21,8 @@ export type UserData =
       readonly isUnderstood: boolean;
     }
   | { readonly kind: 'broken'; readonly problem: string };
+
+const maxAliases = 100;
 
 /**
  * @param bytes the user data; null or empty if the machine has none.
@@ -148,4 +149,31 @@ function describeStart(line: string, text: string): string {
     return 'has no mark: write "#trivet" into its first line';
   const start = mark === undefined ? 'does not begin' : `begins with "${mark}", not`;
   return `${start} with "#trivet" or "#cloud-config"`;
+}
+
+/**
+ * Returns the text of `part`, with each alias replaced by its value on one line, so that line numbers stay.
+ * A part with merge keys (`<<`) becomes one line as a whole.
+ * @throws Error if the aliases are circular, too many, or expand to too much
+ */
+function withoutAliases(document: Document, part: Node, text: string): string {
+  const aliases: Alias[] = [];
+  let hasMerges = false;
+  visit(part, {
+    Alias: (_, alias) => void aliases.push(alias),
+    Pair: (_, { key }) => {
+      hasMerges ||= isScalar(key) && key.source === '<<';
+    },
+  });
+  if (aliases.length > maxAliases) throw new RangeError('too many aliases');
+  // An alias without an anchor stays, so that the reader of the configuration explains it with its line.
+  const known = aliases.filter((alias) => alias.resolve(document) !== undefined);
+  let [result, from] = ['', part.range?.[0] ?? 0];
+  for (const node of hasMerges && known.length === aliases.length ? [part] : known) {
+    const [start = 0, end = 0] = node.range ?? [];
+    result += text.slice(from, start) + JSON.stringify(node.toJS(document));
+    from = end;
+    if (result.length > maxConfigCharacters) throw new RangeError('the aliases expand to too much');
+  }
+  return result + text.slice(from, part.range?.[1]);
 }

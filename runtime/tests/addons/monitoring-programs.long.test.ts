@@ -6,9 +6,12 @@ import { gzipSync } from 'node:zlib';
 import t from 'tap';
 import { realClock } from '../../base/clock.ts';
 import { type AskCopy, query } from '../../components/monitoring/history/ask-copy.ts';
-import { CopyKeeper, type KeeperOptions } from '../../components/monitoring/history/copy-keeper.ts';
+import {
+  CopyKeeper,
+  type KeeperOptions,
+  recordRules,
+} from '../../components/monitoring/history/copy-keeper.ts';
 import { readHealth } from '../../components/monitoring/history/read-health.ts';
-import { recordRules } from '../../components/monitoring/history/record-rules.ts';
 import { keyHeader } from '../../components/monitoring/names.ts';
 import { storeCommand } from '../../components/monitoring/objects/programs.ts';
 import { planSender } from '../../components/monitoring/objects/remote-write.ts';

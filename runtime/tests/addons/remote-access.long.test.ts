@@ -22,7 +22,7 @@ import { runScript } from '../../base/private-host/private-host.ts';
 import { servePuts } from '../../components/bucket/testing/put-server.ts';
 import { listenersOf } from '../../components/remote-access/listeners.ts';
 import { formatServerConfig, formatSiteKeys } from '../../components/remote-access/relay-config.ts';
-import { sshKeyOf } from '../../components/remote-access/ssh-key.ts';
+import { sshKeyOf } from '../../components/remote-access/site-key.ts';
 import { formatEndpoint } from '../../peers/endpoint.ts';
 import { Command, summarize } from '../../testing/command.ts';
 import { kubectlCommand, trivetFrom } from '../../testing/commands.ts';

@@ -20,7 +20,7 @@ import { dyn } from '../../kubernetes/apiserver/cel/types.ts';
 import { firstAt, readJsonPath } from '../../kubernetes/apiserver/custom-resources/served/json-path.ts';
 import { readText } from '../../kubernetes/apiserver/handlers/read-body.ts';
 import { registry } from '../../kubernetes/apiserver/handlers/testing/open-kind.ts';
-import { formatFieldsV1, readFieldsV1 } from '../../kubernetes/apiserver/managed-fields/fields-v1.ts';
+import { formatFieldsV1, readFieldsV1 } from '../../kubernetes/apiserver/managed-fields/entries.ts';
 import { readSchedule } from '../../kubernetes/controllers/cron-jobs/schedule.ts';
 import { readQuestion, writeQuestion } from '../../kubernetes/network/dns/message.ts';
 import { openSpdyStreams, SpdyReader, spdyData } from '../../kubernetes/node/engine/spdy.ts';

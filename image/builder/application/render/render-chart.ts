@@ -1,5 +1,10 @@
 /** Renders one chart with `helm template`, and makes sure that another build gets the same objects. */
 
+import {
+  eventsOf,
+  helmReleaseAnnotation,
+} from '../../../../runtime/components/manifests/objects/annotations.ts';
+import { hasForms } from '../../../../runtime/components/manifests/objects/forms.ts';
 import type { ParsedManifest } from '../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import type { ReadDocument } from '../../../../runtime/components/manifests/read/parse/read-document.ts';
 import { BuildError } from '../../../base/build-error.ts';
@@ -8,8 +13,7 @@ import type { ChartLock } from '../../packages/lock.ts';
 import { type RecipeChart, sourceOf } from '../../recipe/charts-schema.ts';
 import { type ApplicationContext, notLocked } from '../context.ts';
 import { mergeForms } from './chart-forms.ts';
-import { asRelease, warnOfLeftOutHooks } from './chart-hooks.ts';
-import { checkOmitted } from './chart-objects.ts';
+import { annotate, checkOmitted, idOf, isLeftOutHook, titleOf } from './chart-objects.ts';
 import { type ChartSource, openRenderer } from './chart-renderer.ts';
 import { findMisspelt, readValues } from './chart-values.ts';
 import { fetchChart } from './fetch-chart.ts';
@@ -32,6 +36,8 @@ export interface RenderedChart {
   /** For `findNeighbours`. */
   readonly lookedUp: readonly string[];
 }
+
+const isHook = ({ object }: ParsedManifest): boolean => eventsOf(object).length > 0;
 
 export async function renderChart(release: Release, context: ApplicationContext): Promise<RenderedChart> {
   const { chart } = release;
@@ -133,5 +139,39 @@ function explainChange(locked: ChartLock, now: ChartLock): BuildError {
   return new BuildError(
     'lock',
     `the chart’s objects differ from those of the lock file: ${remedy}, or build without --lock.`,
+  );
+}
+
+type Manifests = readonly ParsedManifest[];
+
+function warnOfLeftOutHooks(all: Manifests, { omit }: RecipeChart, warn: (text: string) => void): void {
+  const names = all
+    .filter(({ object }) => isLeftOutHook(object) && !omit.includes(titleOf(object)))
+    .map(({ object }) => `${titleOf(object)} (${eventsOf(object).join(', ')})`);
+  if (names.length > 0) warn(`these hooks never run, and are left out: ${names.join(', ')}`);
+}
+
+/**
+ * Marks the objects that the cluster applies in Helm's order. Namespaces and the folder crds/ wait for no
+ * hook. @throws BuildError if a hook shares its name with another object, because a list has each object only
+ * once
+ */
+function asRelease(
+  all: Manifests,
+  chart: RecipeChart,
+  isInCrds: (one: ParsedManifest) => boolean,
+): Manifests {
+  if (chart.hooks === 'apply' || !all.some((one) => isHook(one) || hasForms(one.object))) return all;
+  const byName = Map.groupBy(all, ({ object }) => idOf(object, chart.namespace));
+  const repeated = [...byName.values()].filter((same) => same.length > 1 && same.some(isHook));
+  if (repeated.length > 0)
+    throw new BuildError(
+      'recipe',
+      `these hooks cannot run in Helm’s order, because the chart has several forms of each: ${repeated.map(([one]) => titleOf(one!.object)).join(', ')}. Switch them off in the values, or name them in "omit" and put one form under "manifests", or set "hooks" to skip or apply.`,
+    );
+  return all.map((one) =>
+    one.object.kind === 'Namespace' || isInCrds(one)
+      ? one
+      : annotate(one, helmReleaseAnnotation, `${chart.namespace}/${chart.name}`),
   );
 }

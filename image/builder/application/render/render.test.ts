@@ -1,7 +1,7 @@
 import t from 'tap';
 import { openCache } from '../../../base/cache/cache.ts';
 import { objectsOf, openProject } from '../testing/open-project.ts';
-import { withoutHiddenVariables } from './hidden-variables.ts';
+import { withoutHiddenVariables } from './run-renderer.ts';
 
 t.setTimeout(600_000);
 

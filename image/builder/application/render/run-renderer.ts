@@ -7,9 +7,9 @@ import {
 } from '../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import { splitDocuments } from '../../../../runtime/components/manifests/read/parse/split-documents.ts';
 import { YamlFaultsError } from '../../../../runtime/config/yaml-faults.ts';
+import { stringAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { BuildError } from '../../../base/build-error.ts';
 import { digestOf } from '../../containers/write-image.ts';
-import { withoutHiddenVariables } from './hidden-variables.ts';
 
 const maxOutputBytes = 2 ** 27;
 const maxErrorLines = 15;
@@ -80,5 +80,31 @@ export function hashOfObjects(manifests: readonly ParsedManifest[]): string {
       .map(({ object }) => JSON.stringify(object))
       .sort()
       .join('\n'),
+  );
+}
+
+/**
+ * Values such as `extraEnv` often repeat a variable of the chart, and the last one counts. Helm 3 installs
+ * such a container, but server-side apply refuses it, and users cannot edit the template. Leaves out each
+ * variable of a container that a later one replaces before anything refers to it.
+ */
+export function withoutHiddenVariables<T>(value: T, path: readonly string[] = []): T {
+  if (typeof value !== 'object' || value === null) return value;
+  if (!Array.isArray(value))
+    return Object.fromEntries(
+      Object.entries(value).map(([key, inner]) => [key, withoutHiddenVariables(inner, [...path, key])]),
+    ) as T;
+  const isEnvironment = path.at(-1) === 'env' && ['containers', 'initContainers'].includes(path.at(-2) ?? '');
+  return (
+    isEnvironment ? value.filter(hasEffect) : value.map((item) => withoutHiddenVariables(item, path))
+  ) as T;
+}
+
+function hasEffect(variable: unknown, index: number, all: readonly unknown[]): boolean {
+  const name = stringAt(variable, 'name');
+  const later = all.slice(index + 1);
+  const next = later.findIndex((other) => stringAt(other, 'name') === name);
+  return (
+    next < 0 || later.slice(0, next + 1).some((other) => stringAt(other, 'value').includes(`$(${name})`))
   );
 }

@@ -10,7 +10,7 @@ import { formatConfiguration } from '../publish/format-configuration.ts';
 import { readSites } from '../read-sites.ts';
 import { manifestOf } from '../testing/desk.ts';
 import { openTeam, till } from '../testing/team.ts';
-import { Spool } from './spool.ts';
+import { Spool } from './renderings.ts';
 
 t.setTimeout(300_000);
 const use = (name: string) => `"\${${name}}"`;

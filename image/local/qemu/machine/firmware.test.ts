@@ -3,8 +3,7 @@ import t from 'tap';
 import { architectureNames } from '../../../base/architecture.ts';
 import { openCache } from '../../../base/cache/cache.ts';
 import { boardOf } from './board.ts';
-import { provideFirmware } from './firmware.ts';
-import { findHostFirmware } from './host-firmware.ts';
+import { findHostFirmware, provideFirmware } from './firmware.ts';
 
 t.test('provideFirmware takes every file from the cache', async (t) => {
   for (const name of architectureNames)

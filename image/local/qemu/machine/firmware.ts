@@ -2,8 +2,11 @@
  * Provides the UEFI firmware of virtual machines. It is Debian's, from the builder's cache, because each
  * distribution builds and names its own differently.
  */
+
+import { existsSync, globSync, readFileSync } from 'node:fs';
 import { copyFile } from 'node:fs/promises';
 import path from 'node:path';
+import * as z from 'zod';
 import { BuildError } from '../../../base/build-error.ts';
 import { type Cache, cached, cacheKey, openCache } from '../../../base/cache/cache.ts';
 import { temporaryDirectory } from '../../../base/cache/temporary.ts';
@@ -13,10 +16,17 @@ import { release } from '../../../builder/packages/mirrors/release.ts';
 import { provideAnyVersion } from '../../../builder/packages/request.ts';
 import { hostArchitecture } from '../../../builder/tools/tools.ts';
 import type { Board, Firmware } from './board.ts';
-import { findHostFirmware } from './host-firmware.ts';
 import { MachineError } from './machine-error.ts';
 
 const provided = new Map<Board, Promise<Firmware>>();
+
+const flash = z.object({ filename: z.string().refine(existsSync), format: z.literal('raw') });
+const descriptor = z.object({
+  'interface-types': z.array(z.string()).refine((types) => types.includes('uefi')),
+  mapping: z.object({ executable: flash, 'nvram-template': flash }),
+  targets: z.array(z.object({ architecture: z.string() })),
+  features: z.array(z.string().refine((name) => name !== 'requires-smm' && name !== 'enrolled-keys')),
+});
 
 /** A computer that reaches no mirror uses its own firmware, if it has one. Rejects with `MachineError`. */
 export function provideFirmware(board: Board): Promise<Firmware> {
@@ -54,4 +64,29 @@ export async function fetchFirmware(cache: Cache, board: Board): Promise<Firmwar
     ...firmwareFiles,
     ...Object.fromEntries(files.map(([name]) => [name, path.join(directory, name)])),
   };
+}
+
+/** Returns the first firmware that starts unsigned images. */
+export function findHostFirmware(board: Board, searchPath = process.env.PATH ?? ''): Firmware | null {
+  for (const directory of searchPath.split(path.delimiter)) {
+    if (!existsSync(path.join(directory, board.program))) continue;
+    const cwd = path.join(directory, '../share/qemu/firmware');
+    for (const name of globSync('*.json', { cwd }).sort()) {
+      const found = readDescriptor(path.join(cwd, name));
+      if (found?.targets.some(({ architecture }) => board.program === `qemu-system-${architecture}`))
+        return {
+          code: found.mapping.executable.filename,
+          variables: found.mapping['nvram-template'].filename,
+        };
+    }
+  }
+  return null;
+}
+
+function readDescriptor(file: string): z.infer<typeof descriptor> | null {
+  try {
+    return descriptor.parse(JSON.parse(readFileSync(file, 'utf8')));
+  } catch {
+    return null;
+  }
 }

@@ -1,5 +1,4 @@
 /** The jobs that change the addon's repository. They run on one node, one at a time. */
-
 import path from 'node:path';
 import { connectAdmin } from '../../../admin/client.ts';
 import { timeOf } from '../../../base/clock.ts';
@@ -26,7 +25,6 @@ import { deleteWithoutLock } from '../repository/free-bucket.ts';
 import { writeOperatorCopies } from '../repository/operator-keys.ts';
 import { expiredBackups, unusedSnapshots } from '../repository/plan-retention.ts';
 import { reclaimSpace } from '../repository/reclaim-space.ts';
-import { removeStaleLocks } from '../repository/stale-locks.ts';
 import { noSpace, summaryOf } from '../restic/output.ts';
 import { runRestic } from '../restic/run-restic.ts';
 import { openSession, type Session } from '../restic/session.ts';
@@ -36,6 +34,9 @@ import type { BackupContext } from '../site.ts';
 import { temporaryIn } from '../temporary.ts';
 import { saveVolumes } from '../volumes/save-volumes.ts';
 import { readRepository } from './own-objects.ts';
+
+/** restic renews a lock every five minutes. */
+const staleMilliseconds = 30 * 60_000;
 
 export async function makeBackup(
   site: BackupContext,
@@ -150,4 +151,23 @@ function unlock({ members, clock }: BackupContext, session: Session): Promise<vo
     [os.hostname(), ...(members.known() ?? []).map(({ name }) => name)],
     clock.wallNow(),
   );
+}
+
+/**
+ * Removes the locks that a power cut has left in a repository. The cluster runs one job at a time, so the
+ * locks of its own machines are stale whatever their time. By itself, restic would wait for 30 minutes, or
+ * for years after a wrong clock.
+ */
+export async function removeStaleLocks(
+  session: Session,
+  ownHosts: readonly string[],
+  nowMilliseconds: number,
+): Promise<void> {
+  const locks = (await runRestic(session, ['list', 'locks', '--no-lock'])).split('\n').filter(Boolean);
+  for (const id of locks) {
+    const { hostname, time } = JSON.parse(await runRestic(session, ['cat', 'lock', id, '--no-lock']));
+    if (!ownHosts.includes(hostname) && Math.abs(nowMilliseconds - Date.parse(time)) < staleMilliseconds)
+      return;
+  }
+  if (locks.length > 0) await runRestic(session, ['unlock', '--remove-all']);
 }

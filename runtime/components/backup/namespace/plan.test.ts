@@ -6,10 +6,10 @@ import { partOfLabel } from '../../manifest-labels.ts';
 import { writerOf } from '../../manifests/testing/releases.ts';
 import { describeObjects, findRival } from './describe-plan.ts';
 import type { Observed } from './observe.ts';
-import { findOutdatedPods } from './outdated-pods.ts';
 import { newClaim, planClaims } from './plan-claims.ts';
 import { planObjects } from './plan-objects.ts';
 import type { Progress } from './progress.ts';
+import { findOutdatedPods } from './restore-namespace.ts';
 import { objectKey } from './saved-objects.ts';
 
 function objectOf(type: string, name: string, more: object = {}, metadata: object = {}): ApiObject {

@@ -1,10 +1,16 @@
 /** Answers `trivet restore --namespace`: first with the plan, and then by carrying it out. */
 
+import { isDeepStrictEqual } from 'node:util';
 import type { AdminResult, ValidParams } from '../../../admin/methods.ts';
 import { protocol } from '../../../base/protocol.ts';
 import { claimKey } from '../../../cluster/backup/manifest.ts';
 import { type PlanItem, planRunningReleases, withoutConsent } from '../../../cluster/backup/restore-plan.ts';
+import type { ApiObject, PodObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { controllerOf } from '../../../kubernetes/client/machinery/ownership.ts';
+import { hasEnded } from '../../../kubernetes/client/machinery/pod-state.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
+import { referencesOf, titleOf } from '../../manifests/objects/references.ts';
+import type { Manifest } from '../../manifests/read/parse/parse-manifests.ts';
 import { readAppliedReleases } from '../../manifests/state/applied-releases.ts';
 import { refusal } from '../claims.ts';
 import type { Caller } from '../replace/replace-volumes.ts';
@@ -15,10 +21,9 @@ import { carryOut, type NamespaceRestore } from './carry-out.ts';
 import { describeClaim, describeObjects, findRival } from './describe-plan.ts';
 import { observeNamespace } from './observe.ts';
 import { openSavedFile, openSavedInRepository, type Saved } from './open-saved.ts';
-import { describeOutdatedPods, findOutdatedPods } from './outdated-pods.ts';
 import { isAboutAccess } from './plan-access.ts';
 import { type ClaimStep, planClaims, volumeNameOf } from './plan-claims.ts';
-import { planObjects } from './plan-objects.ts';
+import { type ObjectStep, planObjects } from './plan-objects.ts';
 import { type Progress, readProgress } from './progress.ts';
 import { kindOf, objectKey } from './saved-objects.ts';
 
@@ -164,4 +169,47 @@ async function describe(
       }),
     ),
   ];
+}
+
+interface OutdatedPod {
+  readonly name: string;
+  readonly uid: string;
+  /** False if nothing would replace the pod, or if its Job would count a failure. */
+  readonly restarts: boolean;
+}
+
+/**
+ * Finds the pods that have read a Secret or ConfigMap which the restore replaces. With its old password, such
+ * a pod could not use the restored database.
+ */
+export function findOutdatedPods(steps: readonly ObjectStep[], pods: readonly PodObject[]): OutdatedPod[] {
+  const changed = new Set(steps.filter(changesValues).map(({ body }) => titleOf(body as Manifest)));
+  return pods
+    .filter((pod) => !hasEnded(pod))
+    .filter((pod) => referencesOf(pod as Manifest).some(({ title }) => changed.has(title)))
+    .map((pod) => ({
+      name: pod.metadata.name ?? '',
+      uid: pod.metadata.uid ?? '',
+      restarts: (controllerOf(pod)?.kind ?? 'Job') !== 'Job',
+    }));
+}
+
+function changesValues({ action, body, present }: ObjectStep): boolean {
+  const valuesOf = (object: ApiObject | null) => [object?.data ?? {}, object?.binaryData ?? {}];
+  const hasValues = ['Secret', 'ConfigMap'].includes(kindOf(body));
+  return action === 'replace' && hasValues && !isDeepStrictEqual(valuesOf(body), valuesOf(present));
+}
+
+/** Returns clauses for the plan. */
+function describeOutdatedPods(pods: readonly OutdatedPod[]): string[] {
+  const fates = [
+    [true, 'restart'],
+    [false, 'keep the present values until you start them again'],
+  ] as const;
+  return fates.flatMap(([restarts, fate]) => {
+    const names = pods.filter((pod) => pod.restarts === restarts).map(({ name }) => name);
+    return names.length === 0
+      ? []
+      : `these pods use a replaced Secret or ConfigMap, and ${fate}: ${names.join(', ')}`;
+  });
 }

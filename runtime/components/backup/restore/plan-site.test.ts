@@ -10,7 +10,7 @@ import {
   localProvisioner,
   provisionerAnnotation,
 } from '../../../kubernetes/controllers/volumes/local-class.ts';
-import { followRebound } from '../../manifests/plan/rebound-claims.ts';
+import { followRebound } from '../../manifests/plan/fit-manifest.ts';
 import { planVolumes } from '../volumes/plan-volumes.ts';
 import { nodeForUnused } from './place-claim.ts';
 import { planSite } from './plan-site.ts';

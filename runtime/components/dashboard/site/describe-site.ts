@@ -1,5 +1,6 @@
 /** Describes the site for one user: problems, machines, applications and volumes. Pure. */
 
+import { isIPv4 } from 'node:net';
 import type { ClusterStatus, NodeStatus } from '../../../admin/protocol.ts';
 import { delayOf, type Problem, problemOf } from '../../../base/problems/problem.ts';
 import type { Node } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
@@ -7,6 +8,8 @@ import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { defaultPeerPort, parseEndpoint } from '../../../peers/address-book.ts';
 import { formatEndpoint } from '../../../peers/endpoint.ts';
 import { nodeAddresses } from '../../../peers/node-addresses.ts';
+import { ingressResources } from '../../ingress-api/classes.ts';
+import { balancedAddressesOf, pagesOf } from '../../ingress-api/pages.ts';
 import { isOfWorkload } from '../../problems/application-problems.ts';
 import { causesFirst } from '../../problems/join-problems.ts';
 import { findSinglePoints } from '../../problems/single-points.ts';
@@ -17,9 +20,11 @@ import type { State } from '../../site-copy/state.ts';
 import { maxObjects } from '../../site-copy/stored-objects.ts';
 import { describeVolumes } from '../../volumes/describe-volumes.ts';
 import type { MachineView, SiteView } from '../views.ts';
-import { describeApplication, listApplications } from './applications.ts';
+import { type Application, describeApplication, listApplications } from './applications.ts';
 import type { Reports } from './observer.ts';
-import { findPageLinks } from './page-links.ts';
+
+/** Further pages of an application get no link. */
+const maxLinks = 4;
 
 export function describeSite(
   rights: Rights,
@@ -149,4 +154,34 @@ function machineState({ online, stores, isWitness }: NodeStatus, node: Node | un
   if (isWitness) return { tone: 'good', text: 'Witness' };
   if (statusOf('Ready') === 'False') return { tone: 'neutral', text: 'Runs no pods' };
   return node?.spec?.unschedulable ? { tone: 'neutral', text: 'Cordoned' } : { tone: 'good', text: 'Online' };
+}
+
+/** Returns a function that gives the URLs of an application. */
+function findPageLinks(rights: Rights): (application: Application) => readonly string[] {
+  const selectors = new Map(
+    rights
+      .list(resources.services)
+      .map(({ metadata, spec }) => [
+        `${metadata.namespace}/${metadata.name}`,
+        Object.entries(spec?.selector ?? {}),
+      ]),
+  );
+  const links = rights.list(ingressResources.ingresses).flatMap((ingress) => {
+    const { namespace = '' } = ingress.metadata;
+    const address = balancedAddressesOf(ingress).find((one) => isIPv4(one)) ?? '';
+    return pagesOf(ingress).flatMap(({ scheme, host, path, service }) => {
+      const [name, selector = []] = [host || address, selectors.get(`${namespace}/${service}`)];
+      return /^\w/.test(name) && selector.length > 0
+        ? { namespace, selector, url: `${scheme}://${name}${path}` }
+        : [];
+    });
+  });
+  const byLabel = Map.groupBy(links, ({ namespace, selector }) => `${namespace} ${selector[0]}`);
+  return ({ namespace, pods: [pod] }) => {
+    const labels = pod?.metadata.labels ?? {};
+    const own = Object.entries(labels)
+      .flatMap((label) => byLabel.get(`${namespace} ${label}`) ?? [])
+      .filter(({ selector }) => selector.every(([key, value]) => labels[key] === value));
+    return [...new Set(own.map(({ url }) => url))].slice(0, maxLinks);
+  };
 }

@@ -3,6 +3,9 @@
  * so that the next leader can go on without the bucket, and can refuse an older one.
  */
 
+import { isDeepStrictEqual } from 'node:util';
+import { asOperator } from '../../../admin/as-operator.ts';
+import { askAgent, isAdminError } from '../../../admin/client.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { oneAtATime } from '../../backup/site.ts';
@@ -13,14 +16,15 @@ import { startTask, type Task } from '../../manifests/read/start-task.ts';
 import type { Stored, StoredList } from '../../manifests/read/stored-list.ts';
 import { runManifests } from '../../manifests/run-manifests.ts';
 import type { TrialSite } from '../../manifests/trial/trial-site.ts';
+import { formatLabels } from '../declaration.ts';
 import { originOf } from '../format/orders.ts';
 import type { SiteKey } from '../format/site-key.ts';
 import type { ImageKeeper } from '../images/image-keeper.ts';
-import { type Accepted, isAcceptedBy, openAccepted } from '../own-objects.ts';
+import { type Accepted, isAcceptedBy, openAccepted, readRecord, writeRecord } from '../own-objects.ts';
 import type { SiteAccess } from '../site-identity.ts';
-import { applySettings } from './apply-settings.ts';
 import { ConfigurationSource } from './configuration-source.ts';
 import { readRevisions } from './plan-revisions.ts';
+import { namesIn, planSettings } from './plan-settings.ts';
 import { settingsInForce, triedSettings } from './tried-settings.ts';
 
 interface FollowOptions {
@@ -32,6 +36,8 @@ interface FollowOptions {
   readonly ready?: Promise<void>;
   readonly intervalSeconds: () => number;
 }
+
+const ownKey = 'addons.fleet';
 
 export class ConfigurationFollower {
   readonly #context: ControllerContext;
@@ -105,4 +111,43 @@ export class ConfigurationFollower {
     const options = { client, site, onApplied, inventories, inventory: fleetInventory, list: whenReady };
     return startTask(this.#context, (context) => runManifests(context, options));
   }
+}
+
+/** Records a refused setting, and goes on with the others. Rejects if the cluster does not answer. */
+async function applySettings(
+  client: ApiClient,
+  socket: string,
+  key: SiteKey,
+  accepted: Accepted | null,
+): Promise<void> {
+  const before = await readRecord(client);
+  const listed = await askAgent(socket, 'settings', { action: 'list' });
+  const current = Object.fromEntries(listed.settings.map((one) => [one.key, one.value]));
+  const { revision, settings, labels } = accepted ?? {
+    revision: 0,
+    settings: {} as Accepted['settings'],
+    labels: key.labels,
+  };
+  // A machine that joins later without a bundle needs `enabled` too.
+  const own = {
+    ...(ownKey in current ? {} : { enabled: true }),
+    site: key.name,
+    labels: formatLabels(labels),
+  };
+  const wanted = { ...settings, [ownKey]: { ...(settings[ownKey] ?? {}), ...own } };
+  // A site with a new key keeps its settings until it gets a configuration for that key.
+  const owned = accepted === null ? before.owned : namesIn(settings);
+  // Record new names first, so that the next leader can unset them if this one fails halfway.
+  if (owned.some((name) => !before.owned.includes(name)))
+    await writeRecord(client, { ...before, owned: [...new Set([...before.owned, ...owned])] });
+  const problems: string[] = [];
+  await asOperator({ socket, operator: `fleet revision ${revision}` }, async (agent) => {
+    for (const change of planSettings(current, wanted, accepted === null ? [] : before.owned))
+      await agent.request('settings', change).catch((error: unknown) => {
+        if (!isAdminError(error) || error.reason !== 'invalid') throw error;
+        problems.push(`The fleet’s setting ${change.key} is not applied: ${error.message}`);
+      });
+  });
+  const after = { revision, owned, problems };
+  if (!isDeepStrictEqual(after, before)) await writeRecord(client, after);
 }

@@ -1,5 +1,4 @@
 /** Carries out a request whose signer has the right to it. */
-
 import { asOperator } from '../../../admin/as-operator.ts';
 import type { AdminClient } from '../../../admin/client.ts';
 import { usualOpenMinutes } from '../../../admin/remote-access.ts';
@@ -8,14 +7,17 @@ import { timeoutSignal } from '../../../base/host/time.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { within } from '../../../base/within.ts';
 import { faultsOf } from '../../../cluster/backup/manifest.ts';
+import type {
+  DeploymentSpec,
+  StatefulSetSpec,
+} from '../../../kubernetes/api/schemas/generated/types/api-apps-v1.ts';
 import { clientAs, masterUser } from '../../../kubernetes/client/open-context.ts';
 import type { Server } from '../../component.ts';
 import type { SiteRequest } from '../format/orders.ts';
 import type { Outcome } from '../format/report.ts';
 import { maxAnswerCharacters, type Parameters } from '../format/requests.ts';
-import type { Api, Shown } from './find-objects.ts';
+import { type Api, findTarget, type Shown } from './find-objects.ts';
 import { readLog } from './read-log.ts';
-import { restartWorkload } from './restart-workload.ts';
 import { describeObject, getObjects } from './show-objects.ts';
 
 export interface ActionServices {
@@ -128,4 +130,32 @@ async function askAgent(agent: AdminClient, order: Order): Promise<Result> {
     default:
       throw new Error('The machine’s version lacks this request: update the site.');
   }
+}
+
+/** Answers `trivet fleet restart` in the way of `kubectl rollout restart`. */
+async function restartWorkload(api: Api, parameters: Parameters): Promise<Shown> {
+  const target = await findTarget(api, parameters);
+  const { kind, name } = target;
+  if (name === '' || !['Deployment', 'StatefulSet', 'DaemonSet', 'Pod'].includes(kind))
+    throw new Error(
+      'Name a Deployment, a StatefulSet, a DaemonSet or one of their pods, such as deploy/till.',
+    );
+  const object = await api.client.get<{ spec?: Partial<DeploymentSpec & StatefulSetSpec> }>(target);
+  if (kind === 'Pod') {
+    const { ownerReferences = [], uid = '' } = object.metadata;
+    if (!ownerReferences.some((owner) => owner.controller && owner.kind !== 'Job'))
+      throw new Error(`The pod ${name} is not restarted, because no workload would replace it.`);
+    await api.client.remove(target, { uid });
+    return { output: '', text: `The pod ${name} is being replaced.` };
+  }
+  if (object.spec?.paused || object.spec?.updateStrategy?.type === 'OnDelete')
+    throw new Error(
+      `The ${kind} ${name} is paused, or has the strategy OnDelete: restart each pod/NAME instead.`,
+    );
+  const annotations = { 'kubectl.kubernetes.io/restartedAt': new Date(api.time).toISOString() };
+  await api.client.patch(target, {
+    kind: 'merge',
+    body: { spec: { template: { metadata: { annotations } } } },
+  });
+  return { output: '', text: `The ${kind} ${name} is replacing its pods.` };
 }

@@ -1,5 +1,6 @@
 /** Answers the calls of other nodes. Blobs come from this node's store, or from its containerd. */
 
+import { type Clock, pause } from '../../../base/clock.ts';
 import { createReadStream, existsSync } from '../../../base/host/files.ts';
 import type { Stream } from '../../../kubernetes/apiserver/http/exchange.ts';
 import { withClient } from '../../../kubernetes/node/engine/containerd-api.ts';
@@ -15,9 +16,11 @@ import { spareMargins } from '../store/keep-copies.ts';
 import type { ImageParts } from '../store/record.ts';
 import { fetchBlobs } from './fetch-blobs.ts';
 import { Reservations } from './reservations.ts';
-import { openThrottle } from './throttle.ts';
 
 const defaultMegabitsPerSecond = 200;
+
+/** Unused time is saved up to this limit, because timers are late. */
+const burstMilliseconds = 100;
 
 export function servePeers(site: ImageSite): Readonly<Record<string, NodeCall>> {
   const { blobs, catalog, config, clock } = site;
@@ -100,4 +103,13 @@ async function describePulled(site: ImageSite, id: string): Promise<ImageParts |
   const blobs = distinct([...manifests, chosen.config, ...chosen.layers]);
   if (blobs.some(({ digest, size }) => sizeOfFile(blobFile(engine, digest)) !== size)) return null;
   return { manifests: manifests.map(({ digest }) => digest), blobs, platforms: [`linux/${ownArchitecture}`] };
+}
+
+/** Returns a function that resolves when these bytes may be sent. */
+export function openThrottle(clock: Clock, megabitsPerSecond: () => number) {
+  let freeAt = Number.NEGATIVE_INFINITY;
+  return async (bytes: number, signal: AbortSignal): Promise<void> => {
+    freeAt = Math.max(freeAt, clock.now() - burstMilliseconds) + (8 * bytes) / (1000 * megabitsPerSecond());
+    if (freeAt > clock.now()) await pause(clock, freeAt - clock.now(), signal);
+  };
 }

@@ -1,9 +1,11 @@
 /** This node's images of other versions of the system: in its other slot, in its own copies, or at peers. */
-
 import { HelperError } from '../../../base/helper.ts';
 import { messageOf } from '../../../base/message-of.ts';
-import type { Problem } from '../../../base/problems/problem.ts';
-import { problemOf, sentencesOf } from '../../../base/problems/problem.ts';
+import { type Problem, problemOf, sentencesOf } from '../../../base/problems/problem.ts';
+import { withClient, withLease } from '../../../kubernetes/node/engine/containerd-api.ts';
+import { openCriClient } from '../../../kubernetes/node/engine/cri-client.ts';
+import { unless } from '../../../kubernetes/node/engine/cri-error.ts';
+import { systemCopyLabel } from '../../../kubernetes/node/images/site-source.ts';
 import { Semaphore } from '../../../kubernetes/node/pods/semaphore.ts';
 import { ImageError } from '../image-error.ts';
 import { ownPlatform, totalBytes } from '../manifest.ts';
@@ -14,7 +16,6 @@ import type { Held, Inventory } from './calls.ts';
 import { Grace } from './grace.ts';
 import { packImage } from './pack-image.ts';
 import { canRun } from './plan-sharing.ts';
-import { removeUnpacked } from './remove-unpacked.ts';
 import { type SlotImage, type SlotImages, Slots } from './slots.ts';
 
 interface Failure {
@@ -187,4 +188,24 @@ function explainFailure(name: string, error: unknown) {
 
 function digestsOf(images: readonly SiteImage[]): readonly string[] {
   return images.flatMap(({ blobs }) => blobs.map(({ digest }) => digest));
+}
+
+/** Removes the files that containerd has unpacked from copies that are gone, unless a container uses them. */
+async function removeUnpacked(site: ImageSite, copies: readonly SiteImage[]): Promise<void> {
+  const socket = site.engine()?.socket;
+  if (socket === undefined) return;
+  const { images } = await withClient(socket, (api) => api.call('listImages', {}));
+  const gone = images.filter(
+    ({ labels, target }) =>
+      labels[systemCopyLabel] && !copies.some(({ manifests }) => manifests[0] === target?.digest),
+  );
+  if (gone.length === 0) return;
+  const cri = openCriClient(socket);
+  const { containers } = await cri.listContainers({}).finally(() => cri.close());
+  const used = gone.filter(({ name }) => containers.some(({ imageRef }) => imageRef === name));
+  const unused = gone.filter(({ target }) => !used.some((one) => one.target?.digest === target?.digest));
+  if (unused.length === 0) return;
+  await withLease(socket, 'trivet-copies', async (api) => {
+    for (const { name } of unused) await unless('notFound', api.call('deleteImage', { name }));
+  });
 }

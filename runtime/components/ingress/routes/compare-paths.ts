@@ -3,10 +3,15 @@ import * as re2 from 're2js';
 import { patternSize } from '../../../kubernetes/apiserver/cel/functions/pattern-size.ts';
 import { literalStart } from './barriers.ts';
 import type { Match, PathMatch } from './route.ts';
-import { anyText, guessPaths } from './sample-paths.ts';
 
 /** A pattern is not run if it is longer than this, with its repetitions written out. */
 const maxPatternSize = 1_000;
+
+/** Stands for any text that no pattern names. */
+const anyText = '~';
+
+const tokens = /\(\?i\)|\((?:\?:|\?P?<\w+>)?|\\.|\[(?:\\.|[^\]\\]){0,200}\]|(?:[*+?]|\{\d+,?\d*\})\??|./g;
+const maxCharacters = 1_000;
 
 export function isPattern({ kind }: PathMatch): boolean {
   return kind === 'regex' || kind === 'regexStart';
@@ -61,4 +66,42 @@ function compile(pattern: string): re2.RE2JS | null {
   } catch {
     return null;
   }
+}
+
+/**
+ * Guesses paths that a regular expression matches. The caller must check the guesses. The first guess takes
+ * the first alternatives. The second takes the last ones, and nothing optional.
+ */
+function guessPaths(pattern: string): readonly string[] {
+  return [guess(pattern, true), guess(pattern, false)];
+}
+
+function guess(pattern: string, isFirst: boolean): string {
+  /** For each open group its alternatives, and for each of those its parts. */
+  const groups: string[][][] = [[[]]];
+  const close = () =>
+    groups
+      .pop()!
+      .at(isFirst ? 0 : -1)!
+      .join('');
+  const parts = () => groups.at(-1)!.at(-1)!;
+  for (const [token] of pattern.matchAll(tokens)) {
+    if (['(?i)', '^', '$'].includes(token)) continue;
+    if (token.startsWith('(')) groups.push([[]]);
+    else if (token === '|') groups.at(-1)!.push([]);
+    else if (/^([*+?]|\{.)/.test(token)) {
+      const times = token.startsWith('?') ? Number(isFirst) : Number(/\d{1,3}/.exec(token) ?? 1);
+      parts().push((parts().pop() ?? '').slice(0, maxCharacters).repeat(times));
+    } else {
+      const text = token === ')' && groups.length > 1 ? close() : characterOf(token);
+      parts().push(text);
+    }
+  }
+  return close().slice(0, maxCharacters);
+}
+
+function characterOf(token: string): string {
+  if (/^(\.|\[\^|\\[DSW])/.test(token)) return anyText;
+  if (/^\[?\\[dw]/.test(token)) return '0';
+  return token.replace(/^\[?\\?/, '').charAt(0);
 }

@@ -1,13 +1,13 @@
 /** Adapts a manifest to the history of its object, which it would otherwise erase or contradict. Pure. */
-
 import type { ApiObject, ObjectLike } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { objectAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { Deployment } from '../../../kubernetes/api/schemas/generated/types/api-apps-v1.ts';
 import type { PersistentVolumeClaim } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { canonicalQuantity } from '../../../kubernetes/api/schemas/quantity.ts';
 import { bytesOf, claimSpecOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
+import { reboundAnnotation } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
+import { annotationOf } from '../objects/annotations.ts';
 import { keepingFields, managersOf } from './kept-fields.ts';
-import { followRebound } from './rebound-claims.ts';
 
 export function fitManifest(manifest: ApiObject, live: ApiObject | null): ApiObject {
   if (live === null) return manifest;
@@ -41,4 +41,23 @@ export function beforeRecreate(
   // Fields that somebody else has set would stay, and the Deployment would remain paused.
   if (managersOf(live, ['spec', 'strategy', 'rollingUpdate']).some((one) => one !== manager)) return null;
   return { ...manifest, spec: { ...objectAt(manifest, 'spec'), strategy, paused: true } };
+}
+
+/**
+ * A restore or a move can give a claim another volume, another class or a larger size. The API lets none of
+ * them change back, so the manifest follows the claim.
+ */
+export function followRebound(manifest: ApiObject, live: ApiObject | null): ApiObject {
+  if (live?.kind !== 'PersistentVolumeClaim' || annotationOf(live, reboundAnnotation) === '') return manifest;
+  const spec: Record<string, unknown> = { ...objectAt(manifest, 'spec') };
+  for (const field of ['volumeName', 'storageClassName', 'selector'] as const) {
+    const value = claimSpecOf(live)[field];
+    if (value === undefined) delete spec[field];
+    else if (field in spec) spec[field] = value;
+  }
+  const { resources } = claimSpecOf(manifest);
+  const storage = claimSpecOf(live).resources?.requests?.storage;
+  const wanted = canonicalQuantity(String(resources?.requests?.storage));
+  if (wanted && bytesOf(wanted) < bytesOf(storage)) spec.resources = { ...resources, requests: { storage } };
+  return { ...manifest, spec };
 }

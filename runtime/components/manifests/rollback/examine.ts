@@ -6,7 +6,15 @@ import { readFingerprints } from '../handover/fingerprints.ts';
 import { claimsOfPod, isOld, isPlaced } from '../handover/plan-gate.ts';
 import { type Handover, type ReleaseData, setsOf } from '../handover/record.ts';
 import type { TrialSite } from '../trial/trial-site.ts';
-import { type DataVerdict, judgeData } from './judge-data.ts';
+
+interface DataVerdict {
+  /** These claims go back to their copies. */
+  readonly returns: readonly Handover[];
+  /** These keep what was written under a new key, so the key must stay too. */
+  readonly keeps: readonly Handover[];
+  /** A clause if the earlier program would meet newer data. */
+  readonly obstacle: string | null;
+}
 
 export async function examineData(
   context: Pick<ControllerContext, 'clock' | 'signal'>,
@@ -42,4 +50,33 @@ export function findStillOld(handovers: readonly Handover[], pods: readonly Pod[
         : [],
     ),
   );
+}
+
+interface DataFacts {
+  /** The present fingerprints, by claim. */
+  readonly fingerprints: ReadonlyMap<string, string | null>;
+  /** The claims on which a replaced program still runs. A rollback shows that program nothing new. */
+  readonly stillOld: ReadonlySet<string>;
+}
+
+/**
+ * Decides what a rollback does with the claims that a failed release has got.
+ * @param hasConsent whether an operator gives up the writes since the copies
+ */
+function judgeData(handovers: readonly Handover[], facts: DataFacts, hasConsent: boolean): DataVerdict {
+  const changed = handovers.filter(({ claim, done, hasRun }) => {
+    if (done === null || !hasRun || facts.stillOld.has(claim)) return false;
+    return done.fingerprint === null || done.fingerprint !== facts.fingerprints.get(claim);
+  });
+  const returns = changed.filter(({ copy, servedBy }) => copy !== null && (hasConsent || servedBy === null));
+  const keeps = changed.filter((one) => !returns.includes(one));
+  const blocked = keeps.find(({ cause }) => cause === 'program');
+  return { returns, keeps, obstacle: blocked ? explain(blocked) : null };
+}
+
+function explain({ claim, copy, lack, servedBy }: Handover): string {
+  const changed = `its program may have changed the PVC ${claim}`;
+  return copy === null
+    ? `${changed}, of which there is no copy. ${lack.replace(/\.$/, '')}`
+    : `${changed}, and ${servedBy} may have confirmed writes to clients since`;
 }

@@ -1,5 +1,4 @@
 /** Observes the claims that await their class for `plan-class.ts`, and stores its choices. */
-
 import { awaitsClass, choiceAnnotation } from '../../../kubernetes/api/objects/class-marks.ts';
 import type { ApiObject, ClaimObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import type { StorageClass } from '../../../kubernetes/api/schemas/generated/types/api-storage-v1.ts';
@@ -8,7 +7,7 @@ import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { Durations } from '../../../kubernetes/client/machinery/durations.ts';
 import { controllerOf } from '../../../kubernetes/client/machinery/ownership.ts';
-import { keyOf, resources } from '../../../kubernetes/client/object-ref.ts';
+import { defineResource, keyOf, resources } from '../../../kubernetes/client/object-ref.ts';
 import type { Member } from '../../../kubernetes/controllers/nodes/watch-nodes.ts';
 import { cloneSourceOf } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
 import { claimSpecOf, reaches, volumesFor } from '../../../kubernetes/controllers/volumes/find-volume.ts';
@@ -21,7 +20,6 @@ import { factsIn } from '../../nodes/system-facts.ts';
 import { requestedBytesOf, whyRefused } from '../leader/plan-claim.ts';
 import { claimKeys, StorageView } from '../leader/site.ts';
 import { maxVolumes } from '../volume-object.ts';
-import { isReplicatedByApplication } from './own-replication.ts';
 import { type Candidate, type ObservedChoice, planClass } from './plan-class.ts';
 
 export interface ChoiceOptions {
@@ -35,6 +33,20 @@ export interface ChoiceOptions {
 
 /** A site that lacks machines after this time has been made smaller. */
 const formingMilliseconds = 3_600_000;
+
+/** These operators create pods without a StatefulSet. A label of each claim names its custom object. */
+const operators = [
+  {
+    label: 'cnpg.io/cluster',
+    of: defineResource<Replicating>('postgresql.cnpg.io', 'v1', 'clusters'),
+    field: 'instances',
+  },
+  {
+    label: 'strimzi.io/pool-name',
+    of: defineResource<Replicating>('kafka.strimzi.io', 'v1beta2', 'kafkanodepools'),
+    field: 'replicas',
+  },
+] as const;
 
 export class ClassChooser {
   readonly #context: ControllerContext;
@@ -180,4 +192,27 @@ function takeRoom(machines: readonly Candidate[], claims: readonly ClaimObject[]
 
 function withClass(claim: ClaimObject, storageClassName: string): ApiObject {
   return { ...claim, spec: { ...claim.spec, storageClassName } };
+}
+
+interface Replicating {
+  readonly spec?: { readonly instances?: number; readonly replicas?: number };
+}
+
+/** Recognises the claims of applications that keep their data on several machines themselves. */
+async function isReplicatedByApplication(client: ApiClient, claim: ApiObject): Promise<boolean> {
+  const { namespace = '', name = '', labels = {} } = claim.metadata;
+  const operator = operators.find(({ label }) => labels[label]);
+  if (operator !== undefined) {
+    const owner = await client.find({ ...operator.of, namespace, name: labels[operator.label] ?? '' });
+    return (owner?.spec?.[operator.field] ?? 0) > 1;
+  }
+  const { items } = await client.list({ ...resources.statefulSets, namespace });
+  const prefix = /^(.+)-\d+$/.exec(name)?.[1];
+  return items.some(
+    (set) =>
+      (set.spec?.replicas ?? 0) > 1 &&
+      set.spec?.volumeClaimTemplates?.some(
+        (template) => `${template.metadata?.name ?? ''}-${set.metadata.name}` === prefix,
+      ),
+  );
 }

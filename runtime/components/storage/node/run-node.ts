@@ -1,19 +1,20 @@
 /** Starts this node's work for replicated volumes. The devices keep running when it ends. */
 import path from 'node:path';
-import { mkdirSync } from '../../../base/host/files.ts';
+import { mkdirSync, statfsSync } from '../../../base/host/files.ts';
 import { randomFraction } from '../../../base/host/random.ts';
 import { timeoutSignal } from '../../../base/host/time.ts';
 import { repeat, retry } from '../../../base/repeat.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { openInformers } from '../../../kubernetes/client/machinery/informers.ts';
-import { resources } from '../../../kubernetes/client/object-ref.ts';
-import { replicatedProvisioner } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
+import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
+import { recordOf, replicatedProvisioner } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import { ConfigError } from '../../../kubernetes/node/container/config-error.ts';
 import { Quorum } from '../../../kubernetes/node/local-copy/quorum.ts';
 import type { RunningNode } from '../../../kubernetes/node/start-node.ts';
 import { directoryForNewVolumes } from '../../../kubernetes/node/volumes/volume-data.ts';
 import type { ComponentContext } from '../../component.ts';
 import { storageCalls } from '../calls.ts';
+import { neededAnnotation, planNeed } from '../growth.ts';
 import { needsNewOffer, writeOffer } from '../offer.ts';
 import { Comparer } from './compare-copies.ts';
 import type { StorageNode } from './copy-actor.ts';
@@ -22,8 +23,8 @@ import { serveHandler } from './handler-server.ts';
 import { runDirectory, whyKernelWaits } from './kernel.ts';
 import { Links } from './links.ts';
 import { Records } from './records.ts';
+import type { Replica } from './replica.ts';
 import { Replicas } from './replicas.ts';
-import { reportNeed } from './report-need.ts';
 
 const lookMilliseconds = 1_000;
 const choreMilliseconds = 5_000;
@@ -101,4 +102,17 @@ function roomForCopies(pods: string): number {
     if (error instanceof ConfigError) return 0;
     throw error;
   }
+}
+
+/** ext4 answers `statfs` from memory, so a frozen volume does not block the agent. */
+async function reportNeed(node: StorageNode, client: ApiClient, { name, actor }: Replica): Promise<void> {
+  const volume = node.records.known(name);
+  const record = recordOf(volume);
+  if (record?.writer !== node.name || record.fileSystemBytes < record.wantedBytes) return;
+  if (!node.hasQuorum() || !actor.mount.isMounted()) return;
+  const asked = Number(volume?.metadata.annotations?.[neededAnnotation] ?? '') || 0;
+  const needed = planNeed(statfsSync(actor.mount.point), record.fileSystemBytes, asked);
+  if (needed === asked) return;
+  const body = { metadata: { annotations: { [neededAnnotation]: needed === 0 ? null : String(needed) } } };
+  await client.patch(refIn(resources.persistentVolumes, { name }), { kind: 'merge', body });
 }

@@ -2,7 +2,6 @@
  * Logs requests and their results according to the audit policy.
  * (k8s.io/apiserver/pkg/endpoints/filters/audit.go)
  */
-
 import { plainAddress, readAddress } from '../../../base/ip-address.ts';
 import { stringifyJson } from '../../api/schemas/json-text.ts';
 import { decodeObject } from '../../api/schemas/protobuf/codec.ts';
@@ -10,7 +9,6 @@ import type { Registry } from '../../api/schemas/registry.ts';
 import { fromHeaderText } from '../authentication/headers.ts';
 import type { Around, Surrounded } from '../http/around.ts';
 import type { HttpAnswer, HttpRequest } from '../http/exchange.ts';
-import { AnonymousShare, countsAsAnonymous } from './anonymous-share.ts';
 import { type AuditFileOptions, openAuditFile } from './audit-file.ts';
 import { type AuditedRequest, auditEvent, type Stated } from './event.ts';
 import { type AuditPolicy, planAudit, type Stage } from './policy.ts';
@@ -33,6 +31,10 @@ export interface Audit {
   /** Resolves when all events are written. */
   readonly close: () => Promise<void>;
 }
+
+/** The fraction of the whole log that such requests may fill at once, and again in each day. */
+const share = 1 / 20;
+const dayMilliseconds = 86_400_000;
 
 export function openAudit(options: AuditOptions): Audit {
   const file = openAuditFile(options);
@@ -148,5 +150,36 @@ function readAnswer({ headers }: HttpAnswer, pieces: readonly Uint8Array[]): unk
     return JSON.parse(Buffer.concat(pieces).toString());
   } catch {
     return undefined;
+  }
+}
+
+/**
+ * Limits the bytes that requests without a valid credential add to the audit log. Otherwise, anybody who
+ * reaches the port could rotate all earlier events out. A token bucket. A request that has reached an object
+ * is always logged, because somebody has given it that right.
+ */
+function countsAsAnonymous({ asker, info }: AuditedRequest, code: number | null): boolean {
+  const hasReachedObject = info.kind === 'resource' && code !== null && code < 300;
+  return (asker.name === '' || asker.name === 'system:anonymous') && !hasReachedObject;
+}
+
+class AnonymousShare {
+  readonly #maxBytes: number;
+  #usedBytes = 0;
+  #atMilliseconds = 0;
+
+  /** @param logBytes the size of all files of the log together */
+  constructor(logBytes: number) {
+    this.#maxBytes = logBytes * share;
+  }
+
+  /** Returns false if an event of this size must be dropped. */
+  take(bytes: number, nowMilliseconds: number): boolean {
+    const days = Math.max(0, nowMilliseconds - this.#atMilliseconds) / dayMilliseconds;
+    this.#atMilliseconds = nowMilliseconds;
+    this.#usedBytes = Math.max(0, this.#usedBytes - days * this.#maxBytes);
+    if (this.#usedBytes + bytes > this.#maxBytes) return false;
+    this.#usedBytes += bytes;
+    return true;
   }
 }

@@ -2,7 +2,6 @@
  * Applies flow control to the requests of a server.
  * (k8s.io/apiserver/pkg/server/filters/priority-and-fairness.go)
  */
-
 import { clearTimeout, setTimeout } from '../../../base/host/time.ts';
 import type { Around } from '../http/around.ts';
 import type { HttpAnswer, Stream } from '../http/exchange.ts';
@@ -10,7 +9,9 @@ import { textAnswer } from '../http/plain-answers.ts';
 import { readFlag } from '../request/flags.ts';
 import type { RequestInfo } from '../request/request-info.ts';
 import type { FlowControl, Ticket } from './flow-control.ts';
-import { seatsOf } from './seats.ts';
+
+const objectsPerSeat = 100;
+const maxSeats = 10;
 
 /** @param countOf the number of objects of a resource; null if it is unknown */
 export function aroundRequests(control: FlowControl, countOf: (info: RequestInfo) => number | null): Around {
@@ -73,4 +74,18 @@ function beginning(body: Stream, ticket: Ticket, isLong: boolean): Stream {
       ticket.release();
     }
   };
+}
+
+/**
+ * The number of seats that a request takes while it runs. A list of many objects takes more than one.
+ * (k8s.io/apiserver/pkg/util/flowcontrol/request)
+ * @param count the number of objects of the resource; null if it is unknown.
+ * @param limit the page size, or 0 if the client wants the whole list
+ */
+export function seatsOf(info: RequestInfo, count: number | null, limit: number): number {
+  if (info.kind !== 'resource' || info.verb !== 'list' || info.name !== '') return 1;
+  if (count === null) return 1;
+  // Listing one namespace costs as much as listing all, because only the total number of objects is known.
+  const touched = limit > 0 ? Math.min(count, limit) : count;
+  return Math.max(1, Math.min(maxSeats, Math.ceil(touched / objectsPerSeat)));
 }

@@ -5,9 +5,9 @@ import type {
   PriorityLevelConfiguration,
 } from '../../api/schemas/generated/types/api-flowcontrol-v1.ts';
 import { readRequest } from '../request/request-info.ts';
+import { seatsOf } from './around-requests.ts';
 import { createFairQueues } from './fair-queues.ts';
 import { type FlowControl, openFlowControl, type Ticket } from './flow-control.ts';
-import { seatsOf } from './seats.ts';
 import { dealHand, hashFlow } from './shuffle-shard.ts';
 
 const userOf = (name: string, ...groups: string[]) => ({ name, uid: '', groups, extra: {} });

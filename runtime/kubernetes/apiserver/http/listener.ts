@@ -3,19 +3,20 @@
  * certificate; `authentication/client-certificate.ts` verifies them. A broken or slow client can block only
  * its own connection.
  */
-
 import type { X509Certificate } from 'node:crypto';
+import type { IncomingMessage, Server } from 'node:http';
 import type https from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import { createHttpsServer } from '../../../base/host/http.ts';
 import { os } from '../../../base/host/system.ts';
 import type { Http2Connection } from '../http2/connection.ts';
+import { headerBytesOf, requestCost } from '../http2/request-cost.ts';
 import { readConnection } from './client-connection.ts';
 import { budgetBytesFor, connectionBytes, http1Limits } from './connection-limits.ts';
 import type { HttpHandler } from './exchange.ts';
-import { trackHttp1 } from './http1-accounts.ts';
-import { PeerBudget } from './peer-budget.ts';
+import { type Account, PeerBudget } from './peer-budget.ts';
 import { chargeHeldMemory, type MayUpgrade, serveHttp1 } from './serve-http1.ts';
 import { serveHttp2 } from './serve-http2.ts';
 
@@ -141,4 +142,51 @@ function takeConnectionListeners(server: https.Server): (socket: TLSSocket) => v
 
 function contextOf({ privateKey, certificate, caCertificate }: ServerCertificate) {
   return { key: privateKey, cert: certificate, ca: caCertificate };
+}
+
+interface Tracked {
+  readonly account: Account;
+  readonly onData: (piece: Buffer) => void;
+  latest: IncomingMessage | null;
+  /** The bytes that have arrived since the end of the latest request. */
+  headBytes: number;
+  /** The cost of the last answered request. */
+  answeredBytes: number;
+}
+
+/** Returns a function to call with each connection, after the server has accepted it. */
+function trackHttp1(server: Server): (socket: Duplex, account: Account) => void {
+  const connections = new WeakMap<Duplex, Tracked>();
+  server.prependListener('request', (incoming, outgoing) => {
+    const tracked = connections.get(incoming.socket) as Tracked;
+    const cost = chargeRequest(tracked, incoming);
+    outgoing.once('close', () => {
+      // An idle connection still refers to its last request, so give back the request before it.
+      tracked.account.charge(-tracked.answeredBytes);
+      tracked.answeredBytes = cost;
+    });
+  });
+  server.prependListener('upgrade', (incoming, socket) => {
+    const tracked = connections.get(incoming.socket) as Tracked;
+    socket.off('data', tracked.onData);
+    chargeRequest(tracked, incoming);
+  });
+  return (socket, account) => {
+    const onData = ({ length }: Buffer): void => {
+      if (tracked.latest?.complete === false) return;
+      tracked.headBytes += length;
+      account.charge(length);
+    };
+    const tracked: Tracked = { account, onData, latest: null, headBytes: 0, answeredBytes: 0 };
+    connections.set(socket, tracked);
+    socket.prependListener('data', onData);
+  };
+}
+
+function chargeRequest(tracked: Tracked, incoming: IncomingMessage): number {
+  const cost = requestCost(headerBytesOf(incoming.rawHeaders) + (incoming.url?.length ?? 0));
+  tracked.account.charge(cost - tracked.headBytes);
+  tracked.headBytes = 0;
+  tracked.latest = incoming;
+  return cost;
 }

@@ -2,6 +2,7 @@ import t from 'tap';
 import { fc } from '../../../testing/fast-check.ts';
 import type { JsonObject } from '../../api/schemas/protobuf/json-value.ts';
 import { fieldElement, indexElement, keyElement, valueElement } from './element.ts';
+import { formatFieldsV1, readFieldsV1 } from './entries.ts';
 import {
   difference,
   differenceWithBelow,
@@ -15,7 +16,6 @@ import {
   setOf,
   union,
 } from './field-set.ts';
-import { formatFieldsV1, readFieldsV1 } from './fields-v1.ts';
 
 const element = fc.oneof(
   fc.constantFrom('a', 'b', '1', '.', '__proto__').map(fieldElement),

@@ -8,7 +8,7 @@ import { apiClient } from '../../client/api-client.ts';
 import { resources } from '../../client/object-ref.ts';
 import { openCluster, runControllers } from '../testing/open-cluster.ts';
 import { isToSign, permissionsFor, refusalOf, removals } from './plan-request.ts';
-import { readRequest } from './read-request.ts';
+import { readRequest } from './run-certificates.ts';
 import type { RequestContents, SigningOrder } from './signer.ts';
 
 const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;

@@ -19,8 +19,7 @@ import {
   refused,
   removals,
 } from './plan-request.ts';
-import { readRequest } from './read-request.ts';
-import { type CertificateSigner, SigningRefused } from './signer.ts';
+import { type CertificateSigner, type RequestContents, SigningRefused } from './signer.ts';
 
 const accessReviews = defineResource<SubjectAccessReview>(
   'authorization.k8s.io',
@@ -44,6 +43,8 @@ interface Decided {
    */
   readonly isUnanswered: boolean;
 }
+
+const alternativeNames = '2.5.29.17';
 
 export function runCertificates(context: ControllerContext, sign: CertificateSigner): void {
   const { clock, informers } = context;
@@ -146,6 +147,36 @@ function expiryOf(request: ObjectLike<CertificateSigningRequest>): number | null
   const pem = Buffer.from(request.status?.certificate ?? '', 'base64');
   try {
     return pem.length === 0 ? null : Date.parse(new X509Certificate(pem).validTo);
+  } catch {
+    return null;
+  }
+}
+
+/**
+ * Reads requests for certificates (PKCS#10). The X.509 library is loaded with the first request, because few
+ * clusters get such requests.
+ * @param pem untrusted input
+ * @returns null if the request is unreadable, or if it is not signed with the key that it contains
+ */
+export async function readRequest(pem: string): Promise<RequestContents | null> {
+  await import('reflect-metadata');
+  const x509 = await import('@peculiar/x509');
+  try {
+    const request = new x509.Pkcs10CertificateRequest(pem);
+    if (!(await request.verify())) return null;
+    const extension = request.getExtension(alternativeNames);
+    const names =
+      extension === null ? [] : new x509.SubjectAlternativeNameExtension(extension.rawData).names.items;
+    const named = (type: string): readonly string[] =>
+      names.filter((name) => name.type === type).map(({ value }) => value);
+    return {
+      commonName: request.subjectName.getField('CN').at(-1) ?? '',
+      organizations: request.subjectName.getField('O'),
+      dnsNames: named('dns'),
+      ipAddresses: named('ip'),
+      emails: named('email'),
+      uris: named('url'),
+    };
   } catch {
     return null;
   }

@@ -2,6 +2,8 @@
  * The controller for the pods of DaemonSets. `plan-daemon-set.ts` decides which pods to create and delete.
  */
 
+import { backoff } from '../../../base/backoff.ts';
+import type { Clock } from '../../../base/clock.ts';
 import type { ApiObject, NodeObject, ObjectLike, PodObject } from '../../api/objects/object-bytes.ts';
 import type { DaemonSet } from '../../api/schemas/generated/types/api-apps-v1.ts';
 import { ApiError } from '../../api/status.ts';
@@ -19,8 +21,10 @@ import { type PodAction, podMaker } from '../workloads/make-pods.ts';
 import { isRevisionOf } from '../workloads/revisions.ts';
 import { askAgainMilliseconds, writerGateOf } from '../writers/writer-gate.ts';
 import { nodeOf } from './daemon-pod.ts';
-import { openFailedPods } from './failed-pods.ts';
 import { type ObservedDaemonSet, planDaemonSet } from './plan-daemon-set.ts';
+
+const firstMilliseconds = 1_000;
+const maxMilliseconds = 900_000;
 
 export function runDaemonSets(context: ControllerContext): void {
   const { clock, informers, log, signal } = context;
@@ -160,4 +164,48 @@ function endedEvent(pod: PodObject): EventText {
         reason: 'SucceededDaemonPod',
         message: `Found succeeded ${ref}, will try to delete it`,
       };
+}
+
+interface Failures {
+  readonly count: number;
+  /** The next failed pod is not replaced before this time, in milliseconds since 1970. */
+  readonly untilMilliseconds: number;
+}
+
+interface FailedPods {
+  /**
+   * For each node on which pods of this DaemonSet failed recently: the earliest time at which a failed pod
+   * may be replaced.
+   */
+  readonly waitUntilMilliseconds: (uid: string) => ReadonlyMap<string, number>;
+  /** Counts the failures among these pods, which are being deleted. */
+  readonly replaced: (uid: string, pods: readonly ApiObject[]) => void;
+  readonly forget: (uid: string) => void;
+}
+
+/**
+ * Delays the replacement of pods that fail again and again on the same node, for example because its disk is
+ * full.
+ */
+function openFailedPods(clock: Clock): FailedPods {
+  const known = new Map<string, Map<string, Failures>>();
+  return {
+    waitUntilMilliseconds: (uid) => {
+      const nodes = known.get(uid) ?? new Map<string, Failures>();
+      const forgottenMilliseconds = clock.wallNow() - maxMilliseconds;
+      for (const [name, { untilMilliseconds }] of nodes)
+        if (untilMilliseconds < forgottenMilliseconds) nodes.delete(name);
+      return new Map([...nodes].map(([name, { untilMilliseconds }]) => [name, untilMilliseconds]));
+    },
+    replaced: (uid, pods) => {
+      const nodes = known.get(uid) ?? new Map<string, Failures>();
+      known.set(uid, nodes);
+      for (const pod of pods.filter(hasEnded)) {
+        const { count = 0 } = nodes.get(nodeOf(pod)) ?? {};
+        const delay = backoff(count, { first: firstMilliseconds, max: maxMilliseconds });
+        nodes.set(nodeOf(pod), { count: count + 1, untilMilliseconds: clock.wallNow() + delay });
+      }
+    },
+    forget: (uid) => void known.delete(uid),
+  };
 }

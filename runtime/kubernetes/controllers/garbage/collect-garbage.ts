@@ -2,7 +2,6 @@
  * The garbage collector. It deletes objects whose owners are all deleted, completes foreground deletions, and
  * removes owner references from dependents that are to be orphaned.
  */
-
 import { repeat } from '../../../base/repeat.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { isDeleted } from '../../api/objects/object-state.ts';
@@ -12,9 +11,8 @@ import type { ApiClient } from '../../client/api-client.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { runController } from '../../client/machinery/controller.ts';
 import type { WorkQueue } from '../../client/machinery/work-queue.ts';
-import { refIn } from '../../client/object-ref.ts';
+import { type ObjectRef, refIn } from '../../client/object-ref.ts';
 import { perform } from '../../client/writes.ts';
-import { absentOwners } from './absent-owners.ts';
 import { type Monitors, openMonitors } from './monitors.ts';
 import {
   foreground,
@@ -40,6 +38,9 @@ interface Observed {
   readonly item: ObservedItem | null;
   readonly hasUnseenOwner: boolean;
 }
+
+/** Above this number of owners, the oldest one is forgotten. */
+const maxKnownOwners = 500;
 
 export function runGarbageCollection(context: ControllerContext): void {
   const client = context.clientOf('generic-garbage-collector');
@@ -133,4 +134,33 @@ function looker(client: ApiClient, graph: OwnerGraph, monitors: Monitors) {
 
 function stateOf(owner: ApiObject): 'there' | 'waiting' {
   return waitsFor(owner, foreground) ? 'waiting' : 'there';
+}
+
+interface AbsentOwners {
+  readonly has: (ref: ObjectRef, uid: string) => boolean;
+  readonly add: (ref: ObjectRef, uid: string) => void;
+}
+
+/**
+ * Remembers owners that do not exist, so that the server is not asked for the same owner again for each of
+ * its dependents. UIDs are never reused, so an entry never becomes wrong.
+ */
+function absentOwners(): AbsentOwners {
+  const known = new Set<string>();
+  return {
+    has: (ref, uid) => known.has(keyOf(ref, uid)),
+    add: (ref, uid) => {
+      known.add(keyOf(ref, uid));
+      const [oldest] = known;
+      if (known.size > maxKnownOwners) known.delete(oldest as string);
+    },
+  };
+}
+
+/**
+ * Returns the key of an owner. It includes the owner's place, because a reference can have the right UID and
+ * a wrong name.
+ */
+function keyOf({ group, version, resource, namespace, name }: ObjectRef, uid: string): string {
+  return [group, version, resource, namespace, name, uid].join('/');
 }

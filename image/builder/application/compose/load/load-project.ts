@@ -5,7 +5,6 @@
 import path from 'node:path';
 import { BuildError } from '../../../../base/build-error.ts';
 import { combineDocuments } from './combine/combine-documents.ts';
-import { addEnvFiles } from './complete/add-env-files.ts';
 import { checkServices } from './complete/check-services.ts';
 import { completeService } from './complete/complete-service.ts';
 import { selectResources } from './complete/select-resources.ts';
@@ -25,6 +24,7 @@ import {
   refuse,
   scalarNode,
   textAt,
+  valueAt,
   withEntries,
 } from './tree.ts';
 
@@ -184,4 +184,30 @@ function placeOf(tree: Node, keys: KeyPath): string {
     node = next;
   }
   return describeOrigin(node.origin);
+}
+
+/** Replaces a service's `env_file` and `label_file` by their values. The service's own values win. */
+async function addEnvFiles(key: string, service: Node, context: Context): Promise<Node> {
+  const envFiles = [];
+  for (const item of itemsOf(nodeAt(service, 'env_file'))) {
+    const file = textAt(item, 'path')!;
+    if (valueAt(item, 'required') === false && !(await isPresent(file))) continue;
+    context.envFiles.push({ file, service: key });
+    envFiles.push({ file, origin: nodeAt(item, 'path')!.origin, isRaw: textAt(item, 'format') === 'raw' });
+  }
+  const lookUp = (name: string) => context.lookUp(name) ?? textAt(service, 'environment', name);
+  const labelFiles = itemsOf(nodeAt(service, 'label_file')).map((item) => ({
+    file: textAt(item)!,
+    origin: item.origin,
+  }));
+  const below = (field: string, values: ReadonlyMap<string, Node>): Node | undefined => {
+    const own = nodeAt(service, field);
+    return values.size === 0 ? own : mapNode([...values, ...entriesOf(own)], (own ?? service).origin);
+  };
+  return withEntries(service, {
+    environment: below('environment', await readEnvFiles(envFiles, { ...context, lookUp })),
+    labels: below('labels', await readEnvFiles(labelFiles, { ...context, lookUp: () => undefined })),
+    env_file: undefined,
+    label_file: undefined,
+  });
 }

@@ -2,32 +2,33 @@
  * Refuses pods that violate the enforced level of their namespace. Violations of the `audit` and `warn`
  * levels are only reported. (k8s.io/pod-security-admission/admission)
  */
-
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
 import { type FieldError, invalid, notFound } from '../../../api/status.ts';
 import { type Asked, isOf, type Plugin, refuse } from '../plugin.ts';
 import type { Reads } from '../reads.ts';
 import { isSignificantChange } from './changes.ts';
 import type { CheckedPod } from './checks.ts';
-import { inDetail, violationsOf } from './evaluate.ts';
+import { inDetail, inShort, violationsOf } from './evaluate.ts';
 import {
   formatLevel,
   isNoStricter,
   isSameLevel,
   type LabelError,
   type Level,
+  type LevelVersion,
   labelsFor,
   type Mode,
   type Policy,
   policyOf,
 } from './levels.ts';
-import { podsWarnings } from './namespace-pods.ts';
 import { podOf, templateOf } from './templates.ts';
 
 /** Returns the setting `api.podSecurity`. */
 export type DefaultLevels = () => { readonly [Each in Mode]?: Level | undefined } | undefined;
 
 type PolicyOf = (namespace: ApiObject | null) => Policy;
+
+const maxCheckedPods = 3_000;
 
 export function podSecurity(reads: Reads, defaults?: DefaultLevels): Plugin {
   const levelsOf: PolicyOf = (namespace) => {
@@ -114,4 +115,35 @@ async function checkNamespace(
 function labelError({ label, value, why }: LabelError): FieldError {
   const message = `Invalid value: ${JSON.stringify(value)}: ${why}`;
   return { reason: 'FieldValueInvalid', field: `metadata.labels[${label}]`, message };
+}
+
+/** Warnings about existing pods when the level of their namespace becomes stricter. */
+function podsWarnings(
+  namespace: string,
+  pods: readonly (CheckedPod & { readonly name: string })[],
+  level: LevelVersion,
+): readonly string[] {
+  const byReason = new Map<string, string[]>();
+  for (const pod of pods.slice(0, maxCheckedPods)) {
+    const violations = violationsOf(pod, level);
+    if (violations.length === 0) continue;
+    const reason = inShort(violations);
+    byReason.set(reason, [...(byReason.get(reason) ?? []), pod.name]);
+  }
+  const cut =
+    pods.length > maxCheckedPods
+      ? [
+          `new PodSecurity enforce level only checked against the first ${maxCheckedPods} of ${pods.length} existing pods`,
+        ]
+      : [];
+  if (byReason.size === 0) return cut;
+  const head = `existing pods in namespace "${namespace}" violate the new PodSecurity enforce level "${formatLevel(level)}"`;
+  return [...cut, head, ...[...byReason].map(([reason, names]) => sentence(reason, names)).sort()];
+}
+
+function sentence(reason: string, names: readonly string[]): string {
+  const [first = ''] = [...names].sort();
+  const others = names.length - 1;
+  if (others === 0) return `${first}: ${reason}`;
+  return `${first} (and ${others} other ${others === 1 ? 'pod' : 'pods'}): ${reason}`;
 }

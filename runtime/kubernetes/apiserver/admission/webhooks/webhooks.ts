@@ -1,13 +1,13 @@
 /** Calls admission webhooks over HTTPS. (k8s.io/apiserver/pkg/admission/plugin/webhook) */
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
+import type { WebhookClientConfig } from '../../../api/schemas/generated/types/api-admissionregistration-v1.ts';
 import { isSameJson, type JsonObject } from '../../../api/schemas/protobuf/json-value.ts';
 import { ApiError } from '../../../api/status.ts';
-import type { ResolveService } from '../../outgoing/ask-webhook.ts';
+import { askWebhook, type ResolveService } from '../../outgoing/ask-webhook.ts';
 import { applyJsonPatch, PatchError } from '../../patch/json-patch.ts';
 import type { Resource } from '../../resources/resource.ts';
 import type { Asked, Plugin } from '../plugin.ts';
 import type { ReadResource, Reads } from '../reads.ts';
-import { CallError, callWebhook } from './call.ts';
 import { checkConditions, type EvaluateCondition } from './conditions.ts';
 import { callFailed, denied, noDryRun } from './denial.ts';
 import { matchesNamespace } from './match-namespace.ts';
@@ -35,6 +35,12 @@ interface Call {
   /** The resource in the version that the webhook expects. */
   readonly resource: Resource;
 }
+
+/**
+ * The largest response that is accepted from a webhook. The requests of clients have the same limit
+ * (`bodyLimitBytes`).
+ */
+const maxBytes = 3 * 1024 * 1024;
 
 export function webhookPlugins(options: WebhookOptions): { mutating: Plugin; validating: Plugin } {
   return {
@@ -178,4 +184,30 @@ export async function versioned(
 ): Promise<ApiObject | null> {
   if (object === null || from === to || object.kind !== from.kind) return object;
   return await convert(object, from, to);
+}
+
+interface CallTarget {
+  readonly clientConfig: WebhookClientConfig;
+  readonly timeoutSeconds: number;
+}
+
+/** The call of a webhook failed, or its response could not be read. The message says why. */
+class CallError extends Error {
+  override readonly name = 'CallError';
+}
+
+/**
+ * @returns the JSON of the response
+ * @throws CallError
+ */
+async function callWebhook(
+  { clientConfig, timeoutSeconds }: CallTarget,
+  resolve: ResolveService,
+  review: object,
+): Promise<unknown> {
+  try {
+    return await askWebhook(clientConfig, resolve, review, { timeoutSeconds, maxBytes });
+  } catch (error) {
+    throw new CallError(`failed to call webhook: ${(error as Error).message}`, { cause: error });
+  }
 }

@@ -2,24 +2,31 @@
  * Presents one version of a CustomResourceDefinition to the handlers as a `ServedKind`. The handlers treat it
  * like a built-in kind, but its schema comes from the definition.
  */
-
 import type { Store } from '../../../../datastore/store.ts';
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
-import type { CustomResourceDefinitionVersion } from '../../../api/schemas/generated/types/apiextensions-v1.ts';
+import { stringAt } from '../../../api/objects/read-path.ts';
+import type {
+  CustomResourceColumnDefinition,
+  CustomResourceDefinitionVersion,
+  SelectableField,
+} from '../../../api/schemas/generated/types/apiextensions-v1.ts';
+import { stringifyJson } from '../../../api/schemas/json-text.ts';
 import type { JsonObject } from '../../../api/schemas/protobuf/json-value.ts';
 import type { ApiType, Registry } from '../../../api/schemas/registry.ts';
 import { unknownFields } from '../../../api/schemas/unknown-fields.ts';
 import { ApiError } from '../../../api/status.ts';
+import type { FieldRules, FieldValue } from '../../fields/known-fields.ts';
 import { normalizeObject, type ServedKind } from '../../handlers/served-kind.ts';
 import type { Resource } from '../../resources/resource.ts';
 import { ObjectStore } from '../../storage/object-store.ts';
+import { ageOf } from '../../tables/human-duration.ts';
+import { age, type Cell, type Column, column, name, type Printer, printer } from '../../tables/printer.ts';
 import { prune } from '../schema/prune.ts';
 import type { Schema } from '../schema/schema.ts';
-import { columnsOf } from './columns.ts';
 import { customScale } from './custom-scale.ts';
 import { customStrategy } from './custom-strategy.ts';
+import { firstAt, type JsonPath, readJsonPath } from './json-path.ts';
 import { shapeOfResource } from './managed-shape.ts';
-import { selectableRules } from './selectable-fields.ts';
 
 /**
  * Converts objects to another version.
@@ -130,4 +137,70 @@ function noticeOf(
 ): string | null {
   if (deprecated !== true) return null;
   return deprecationWarning ?? `${apiVersion} ${kind} is deprecated`;
+}
+
+/**
+ * The fields for field selectors of a custom resource: name, namespace, and the selectable fields of the
+ * definition.
+ */
+function selectableRules(fields: readonly SelectableField[], isNamespaced: boolean): FieldRules {
+  const own = fields.flatMap(({ jsonPath }) => {
+    const path = readJsonPath(jsonPath);
+    if (path === null) return [];
+    const value: FieldValue = (object) => textOf(firstAt(path, object));
+    return [[jsonPath.replace(/^\./, ''), value] as const];
+  });
+  const metadata = ['name', ...(isNamespaced ? ['namespace'] : [])].map((name) => {
+    const value: FieldValue = (object) => stringAt(object, 'metadata', name);
+    return [`metadata.${name}`, value] as const;
+  });
+  return {
+    fields: Object.fromEntries([...metadata, ...own]),
+    refusal: (field) => `field label not supported: ${field}`,
+  };
+}
+
+function textOf(value: unknown): string {
+  return value === undefined || value === null || typeof value === 'object' ? '' : String(value);
+}
+
+/**
+ * The printer columns of a CustomResourceDefinition.
+ * (k8s.io/apiextensions-apiserver/pkg/registry/customresource/tableconvertor) A definition without columns
+ * gets the age as its only column beside the name.
+ */
+function columnsOf(columns: readonly CustomResourceColumnDefinition[]): Printer {
+  if (columns.length > 0) return printer([name, ...columns.map(columnOf)]);
+  return printer([name, { ...age, definition: { ...age.definition, type: 'date' } }]);
+}
+
+function columnOf(definition: CustomResourceColumnDefinition): Column {
+  const { type, format = '', description = '', priority = 0, jsonPath } = definition;
+  const path: JsonPath = readJsonPath(jsonPath) ?? [];
+  const words =
+    description === '' ? `Custom resource definition column (in JSONPath format): ${jsonPath}` : description;
+  const extras = { type: type as 'string', format, description: words, priority };
+  return column(
+    definition.name,
+    (object, nowMilliseconds) => cellOf(type, firstAt(path, object), nowMilliseconds),
+    extras,
+  );
+}
+
+function cellOf(type: string, value: unknown, nowMilliseconds: number): Cell {
+  if (value === undefined || value === null) return null;
+  switch (type) {
+    case 'string':
+      return typeof value === 'object' ? stringifyJson(value) : String(value);
+    case 'integer':
+      return typeof value === 'number' || typeof value === 'bigint' ? Math.trunc(Number(value)) : null;
+    case 'number':
+      return typeof value === 'number' || typeof value === 'bigint' ? Number(value) : null;
+    case 'boolean':
+      return typeof value === 'boolean' ? value : null;
+    case 'date':
+      return typeof value === 'string' ? ageOf(value, nowMilliseconds) : null;
+    default:
+      return null;
+  }
 }

@@ -10,15 +10,15 @@ import type {
   CustomResourceDefinitionSpec,
 } from '../../../api/schemas/generated/types/apiextensions-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
+import { approvalAnnotation, approvalOf } from '../../custom-resources/api-approval.ts';
 import { asDefinition, storedVersionOf } from '../../custom-resources/definition.ts';
 import { cleanupFinalizer, withCondition } from '../../custom-resources/plan-definition.ts';
 import { isKnownFormat } from '../../custom-resources/schema/formats.ts';
 import { type Schema, schemasWithin } from '../../custom-resources/schema/schema.ts';
 import type { Strategy } from '../../handlers/served-kind.ts';
 import { setClientDefaults } from '../admissionregistration/webhook-client.ts';
-import { invalidValue } from '../field-errors.ts';
+import { invalidValue, required } from '../field-errors.ts';
 import { when } from '../meta/field-checks.ts';
-import { checkApproval } from './check-approval.ts';
 import { checkImmutable, checkNames, checkSpec } from './check-spec.ts';
 
 export const customResourceDefinitionStrategy: Strategy = {
@@ -158,4 +158,28 @@ function markedDeleted(definition: CustomResourceDefinition): CustomResourceDefi
     metadata: { ...metadata, finalizers: [...finalizers, cleanupFinalizer] },
     status: withCondition(status ?? {}, condition, metadata?.deletionTimestamp ?? ''),
   };
+}
+
+/**
+ * Checks the approval annotation of definitions in the groups of the Kubernetes community, `*.k8s.io` and
+ * `*.kubernetes.io`. (pkg/apis/apiextensions/validation, validateAPIApproval) Refuses a missing or invalid
+ * approval. An update is accepted if the old definition already had the same problem.
+ * @param old null if the definition is being created
+ */
+function checkApproval(
+  next: CustomResourceDefinition,
+  old: CustomResourceDefinition | null,
+): readonly FieldError[] {
+  const approval = approvalOf(next);
+  if (approval === null || (old !== null && approval.state === approvalOf(old)?.state)) return [];
+  const field = `metadata.annotations[${approvalAnnotation}]`;
+  switch (approval.state) {
+    case 'missing':
+      return [required(field, approval.why)];
+    case 'invalid':
+      return [invalidValue(field, next.metadata?.annotations?.[approvalAnnotation], approval.why)];
+    case 'approved':
+    case 'bypassed':
+      return [];
+  }
 }

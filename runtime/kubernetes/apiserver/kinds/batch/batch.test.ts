@@ -3,10 +3,9 @@ import { checkSchedule } from '../../../../base/formats/cron-schedule.ts';
 import { fc } from '../../../../testing/fast-check.ts';
 import { created, errorsOfNew, errorsOfStatus, errorsOfUpdate, patched } from '../testing/strategy-steps.ts';
 import { cronJob, job } from '../testing/workloads.ts';
-import { cronJobs } from './cron-jobs.ts';
+import { checkTimeZone, cronJobs } from './cron-jobs.ts';
 import { commonIndex, countIndexes } from './index-intervals.ts';
 import { jobs } from './jobs.ts';
-import { checkTimeZone } from './time-zone.ts';
 
 const labels = {
   'batch.kubernetes.io/controller-uid': 'u',

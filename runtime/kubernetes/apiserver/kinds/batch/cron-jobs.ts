@@ -1,5 +1,4 @@
 /** Cron jobs. (pkg/apis/batch, pkg/registry/batch/cronjob) Pure. */
-
 import { checkSchedule } from '../../../../base/formats/cron-schedule.ts';
 import { dnsSubdomain } from '../../../api/objects/name-rules.ts';
 import type { CronJob, CronJobSpec, JobSpec } from '../../../api/schemas/generated/types/api-batch-v1.ts';
@@ -12,7 +11,6 @@ import { goText } from '../meta/go-syntax.ts';
 import { withChanged, withDefaults } from '../meta/set-defaults.ts';
 import { checkJobSpec, setJobTemplateDefaults } from './job-spec.ts';
 import { warnOfJobSpec } from './job-warnings.ts';
-import { checkTimeZone } from './time-zone.ts';
 
 /**
  * The name of each job consists of the cron job's name and 11 characters for the time. The whole name must be
@@ -49,6 +47,8 @@ export const cronJobs = kindStrategy<CronJob>({
       : []),
   ],
 });
+
+const partPattern = /^[A-Za-z._0-9+][A-Za-z.\-_0-9+]{0,13}$/;
 
 function setSpecDefaults(spec: CronJobSpec): CronJobSpec {
   const filled = withDefaults(spec, {
@@ -126,4 +126,33 @@ function checkJobTemplate(spec: JobSpec): FieldError[] {
       notSupported(`${field}.manualSelector`, manualSelector, ['nil', 'false']),
     ),
   ];
+}
+
+/**
+ * Checks names of time zones. (https://data.iana.org/time-zones/theory.html#naming) Returns a list with the
+ * error message; the list is empty if the name is valid.
+ */
+export function checkTimeZone(name: string): readonly string[] {
+  if (name === '') return ['timeZone must be nil or non-empty string'];
+  const parts = name.split('/');
+  const isName = parts.every((part) => partPattern.test(part) && part !== '.' && part !== '..');
+  if (!isName) return [`unknown time zone ${name}`];
+  if (name.toLowerCase() === 'local') {
+    return ['timeZone must be an explicit time zone as defined in https://www.iana.org/time-zones'];
+  }
+  return isKnown(name) ? [] : [`unknown time zone ${name}`];
+}
+
+/**
+ * Returns whether the time zone exists. The name is case-sensitive, because kube-apiserver reads a file with
+ * this name. The case of an alias is not checked, because `Intl` returns only the canonical name.
+ */
+function isKnown(name: string): boolean {
+  try {
+    const { timeZone } = new Intl.DateTimeFormat('en', { timeZone: name }).resolvedOptions();
+    return timeZone === name || timeZone.toLowerCase() !== name.toLowerCase();
+  } catch (error) {
+    if (error instanceof RangeError) return false;
+    throw error;
+  }
 }

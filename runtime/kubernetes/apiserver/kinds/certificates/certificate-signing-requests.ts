@@ -3,8 +3,7 @@
  * approved through the subresource `approval`, and gets its certificate through `status`.
  * (pkg/apis/certificates, pkg/registry/certificates) Pure.
  */
-
-import { pathSegment } from '../../../api/objects/name-rules.ts';
+import { dnsLabel, dnsSubdomain, pathSegment } from '../../../api/objects/name-rules.ts';
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
 import { objectAt } from '../../../api/objects/read-path.ts';
 import type {
@@ -14,14 +13,19 @@ import type {
 import type { FieldError } from '../../../api/status.ts';
 import type { UserInfo } from '../../../api/user.ts';
 import type { Strategy } from '../../handlers/served-kind.ts';
-import { invalidShown, invalidValue, notSupported, required } from '../field-errors.ts';
+import {
+  forbiddenField,
+  invalidShown,
+  invalidValue,
+  notSupported,
+  required,
+  tooLong,
+} from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import { checkUnique, inList, when } from '../meta/field-checks.ts';
 import { goText } from '../meta/go-syntax.ts';
-import { checkCertificateUpdate } from './issued-certificate.ts';
-import { checkRequestPem } from './pem.ts';
+import { checkCertificatePem, checkRequestPem } from './pem.ts';
 import { checkConditions, checkConditionsUpdate } from './request-conditions.ts';
-import { checkSignerName } from './signer-name.ts';
 
 /**
  * The shortest lifetime that a client may request. The lifetime is counted from the moment of signing,
@@ -55,6 +59,8 @@ const usages = [
   'timestamping',
 ];
 
+const field = 'status.certificate';
+
 export const certificateSigningRequests: Strategy = {
   ...kindStrategy<CertificateSigningRequest>({
     name: pathSegment,
@@ -80,6 +86,10 @@ export const certificateSigningRequests: Strategy = {
   },
   parts: { approval: { takesMetadata: true, take: takeApproval, check: checkApproval } },
 };
+
+const maxDomainLength = 253;
+const maxPathLength = 253 + 63 + 1;
+const maxNameLength = maxDomainLength + maxPathLength + 1;
 
 /** Writes the client's identity into a new request, and removes what the client wrote in these fields. */
 function withClientIdentity(object: ApiObject, { name: username, uid, groups, extra }: UserInfo): ApiObject {
@@ -150,4 +160,55 @@ function checkSpec(spec: Partial<CertificateSigningRequestSpec>): FieldError[] {
       invalidValue('spec.expirationSeconds', expirationSeconds, short),
     ),
   ];
+}
+
+/**
+ * Checks the certificate in the status of a request. After the certificate has been issued, an update cannot
+ * change it. (pkg/apis/certificates/validation/validation.go)
+ */
+function checkCertificateUpdate(
+  next: CertificateSigningRequest,
+  old: CertificateSigningRequest,
+): FieldError[] {
+  const { certificate = '' } = next.status ?? {};
+  const { certificate: before = '' } = old.status ?? {};
+  if (certificate === before) return [];
+  const why = checkCertificatePem(before) === null ? checkCertificatePem(certificate) : null;
+  return [
+    ...(why === null ? [] : [invalidValue(field, '<certificate data>', why)]),
+    ...when(before !== '', forbiddenField(field, 'updates may not modify existing certificate content')),
+  ];
+}
+
+/** Checks the name of a signer: `example.com/signer-name`. (pkg/apis/core/validation, ValidateSignerName) */
+function checkSignerName(name: string, field: string): FieldError[] {
+  if (name === '') return [required(field)];
+  const segments = name.split('/');
+  if (segments.length !== 2) {
+    const why = "must be a fully qualified domain and path of the form 'example.com/signer-name'";
+    return [invalidValue(field, name, why)];
+  }
+  const [domain, path] = segments as [string, string];
+  const labels = domain.split('.');
+  const few = 'should be a domain with at least two segments separated by dots';
+  return [
+    ...when(domain.length > maxDomainLength, tooLong(field, maxDomainLength)),
+    ...firstWrong(labels, dnsLabel, domain, field),
+    ...when(labels.length < 2, invalidValue(field, domain, few)),
+    ...firstWrong(path.split('.'), dnsSubdomain, path, field),
+    ...when(name.length > maxNameLength, tooLong(field, maxNameLength)),
+  ];
+}
+
+function firstWrong(
+  labels: readonly string[],
+  rule: typeof dnsLabel,
+  whole: string,
+  field: string,
+): FieldError[] {
+  const wrong = labels.find((label) => rule(label).length > 0);
+  if (wrong === undefined) return [];
+  return rule(wrong).map((why) =>
+    invalidValue(field, whole, `validating label ${JSON.stringify(wrong)}: ${why}`),
+  );
 }

@@ -6,8 +6,16 @@ import { isAlias, isMap, isScalar, type LineCounter, type ParsedNode, type Scala
 import { parseYaml, type YamlSyntaxError } from '../../../../../../runtime/base/yaml/parse-yaml.ts';
 import { describeSyntaxError, findStructureTrap } from '../../../../../../runtime/config/yaml-traps.ts';
 import { type Count, maxDocuments, maxNesting } from '../limits.ts';
-import { listNode, mapNode, type Node, type Origin, originBelow, refuse, scalarNode } from '../tree.ts';
-import { readPlainScalar } from './plain-scalar.ts';
+import {
+  listNode,
+  mapNode,
+  type Node,
+  type Origin,
+  originBelow,
+  refuse,
+  type ScalarNode,
+  scalarNode,
+} from '../tree.ts';
 
 interface Source {
   readonly lines: LineCounter;
@@ -21,6 +29,11 @@ interface Source {
 
 const tooDeep = `this is nested more than ${maxNesting} levels deep, or an alias contains itself: flatten it`;
 const standardTag = 'tag:yaml.org,2002:';
+
+const integer = /^([-+]?)(0x[\da-f]+|0o[0-7]+|0b[01]+|0[0-7]*|[1-9]\d*)$/i;
+const fraction = /^[-+]?(\.\d+|\d+(\.\d*)?)(e[-+]?\d+)?$/i;
+/** Longer values are text. No 64-bit number needs this many characters. */
+const maxNumberCharacters = 400;
 
 /** Empty documents are left out. @param file the file's name in messages */
 export function parseComposeFile(written: string, file: string, count: Count): Node[] {
@@ -140,4 +153,33 @@ function addMerged(
       throw refuse(origin, '<< needs a map or a list of maps, such as <<: *defaults');
     for (const [name, node] of merged.entries) if (!entries.has(name)) entries.set(name, node);
   }
+}
+
+/**
+ * Gives an unquoted YAML value the type that Compose gives it. Compose mixes YAML 1.1 and 1.2: `0644` is
+ * octal and `1_000` is a number, but `yes` and `22:22` are text.
+ */
+function readPlainScalar(written: string, origin: Origin): ScalarNode {
+  if (/^(~|null|Null|NULL|)$/.test(written)) return scalarNode(null, origin);
+  if (/^(true|True|TRUE)$/.test(written)) return scalarNode(true, origin);
+  if (/^(false|False|FALSE)$/.test(written)) return scalarNode(false, origin);
+  const converted = convertNumber(written);
+  if (converted === undefined) return scalarNode(written, origin);
+  return { ...scalarNode(Number(converted), origin), spelling: { written, converted } };
+}
+
+/** Returns the number as Compose prints it; undefined if the text is no number. */
+function convertNumber(written: string): string | undefined {
+  if (!/^[-+.\d]/.test(written) || written.length > maxNumberCharacters) return undefined;
+  const compact = written.replaceAll('_', '');
+  const [, sign, digits] = integer.exec(compact) ?? [];
+  if (digits !== undefined) {
+    const whole = BigInt(digits.replace(/^0(?=\d)/, '0o')) * (sign === '-' ? -1n : 1n);
+    if (whole >= -(2n ** 63n) && whole < 2n ** 64n) return String(whole);
+  }
+  const value = Number(compact);
+  if (!fraction.test(compact) || !Number.isFinite(value)) return undefined;
+  const size = Math.abs(value);
+  if (size === 0 || (size >= 1e-4 && size < 1e6)) return String(value);
+  return value.toExponential().replace(/(?<=e[-+])(?=\d$)/, '0');
 }
