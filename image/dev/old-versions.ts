@@ -10,7 +10,7 @@ interface TextFile {
 
 const previousVersionFile = 'runtime/base/previous-version.ts';
 const mayName = [
-  /^runtime\/(migrations\/|tests\/|base\/(previous-release|protocol)\.ts)/,
+  /^runtime\/(migrations\/|tests\/|base\/(previous-version|protocol)\.ts)/,
   /^(image\/dev|qemu-tests)\/|\.test\.ts$|\/testing\//,
   /^docs\/(upgrading|changelog|advisories)\.md$/,
 ];
