@@ -2,7 +2,7 @@
  * A Compose project with PostgreSQL and SQLite runs on three machines, with the recipe of `recipe new`.
  * A good and a bad version arrive, and then the database's machine loses power.
  */
-import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, globSync, readFileSync, writeFileSync } from 'node:fs';
 import t from 'tap';
 import { parse, stringify } from 'yaml';
 import { waitForCluster } from '../../image/local/qemu/lab/observe.ts';
@@ -23,7 +23,7 @@ t.setTimeout(timeout);
 
 const limitSeconds = 5_400;
 const patiently = <Result>(what: string, look: () => Promise<Result | null>) =>
-  waitUntil({ what, limitSeconds, pauseMilliseconds: 30_000 }, () => look().catch(() => null)).finally(() =>
+  waitUntil({ what, limitSeconds, pauseMilliseconds: 90_000 }, () => look().catch(() => null)).finally(() =>
     note(what),
   );
 const read = (file: string) => parse(readFileSync(file, 'utf8'));
@@ -53,12 +53,19 @@ t.test('no confirmed sale is lost', { timeout }, async (t) => {
     writeProject(project);
     writeFileSync(`${folder}/shop.yaml`, `${recipe}version: "${project.version}"\n`);
     await trivet(['build', 'shop.yaml', '--quick', '--out', out]);
-    const { raw, update } = readBuildReport(out).files;
-    return { raw: `${out}/${raw}`, update: `${out}/${update}` };
+    return out;
+  };
+  // Emulated machines need half an hour to pass a whole update on, because their agents keep the host busy.
+  const patchOf = async (from: string, to: string): Promise<string> => {
+    for (const out of [from, to]) await trivet(['publish', `${to}-source`, out]);
+    return globSync(`${to}-source/files/*.patch`)[0]!;
   };
   const built = [await build(first), await build(good), await build(bad)] as const;
+  const patches = { good: await patchOf(built[0], built[1]), bad: await patchOf(built[1], built[2]) };
 
-  const lab = stageLab(t, openImage(built[0].raw), { memoryMebibytes: 1536 });
+  const lab = stageLab(t, openImage(`${built[0]}/${readBuildReport(built[0]).files.raw}`), {
+    memoryMebibytes: 1536,
+  });
   note(`the machines boot; their consoles are in ${lab.directory}`);
   const gateway = await lab.addGateway(3, null, {
     published: [ports.till, ports.web].map((nodePort) => ({ protocol: 'tcp', nodePort })),
@@ -112,11 +119,11 @@ t.test('no confirmed sale is lost', { timeout }, async (t) => {
 
   await untilReplicated();
 
-  await nodes[0]!.trivet('update', 'install', built[1].update, '--all');
+  await nodes[0]!.trivet('update', 'install', patches.good, '--all');
   await untilAllRun(2);
   await expectSales(2, 'after the good update');
 
-  await nodes[0]!.trivet('update', 'install', built[2].update, '--all').catch((error) => note(String(error)));
+  await nodes[0]!.trivet('update', 'install', patches.bad, '--all').catch((error) => note(String(error)));
   await patiently(
     'the bad release is rolled back',
     async () => (await outcomeOf(nodes[0]!, 3)) === 'undone' || null,
