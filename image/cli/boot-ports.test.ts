@@ -7,7 +7,7 @@ import t from 'tap';
 import { until } from '../../runtime/testing/until.ts';
 import { Gateway } from '../local/qemu/lab/gateway.ts';
 import { encodeFrame, FrameReader, lengthBytes } from '../local/qemu/switch/frames.ts';
-import { bytesOf, decodePacket, encodeUdp } from '../local/qemu/switch/packets.ts';
+import { bytesOf, decodePacket, encodeUdp } from '../local/qemu/switch/testing/packets.ts';
 import { VirtualSwitch } from '../local/qemu/switch/virtual-switch.ts';
 import { parsePublishedPort } from '../local/up/published-ports.ts';
 import { publishPorts } from './boot-ports.ts';

@@ -6,7 +6,7 @@
 import { spawnSync } from 'node:child_process';
 import { copyFileSync, existsSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { makeUpdateDisk } from '../../image/local/qemu/lab/update-disk.ts';
+import { makeUpdateDisk } from '../../image/local/qemu/lab/testing/update-disk.ts';
 import { waitUntil } from '../../image/local/qemu/lab/wait.ts';
 import { type BootImage, openImage } from '../../image/local/qemu/machine/image.ts';
 import { Machine, type MachineOptions } from '../../image/local/qemu/machine/machine.ts';

@@ -8,7 +8,7 @@ import { findForward } from '../../image/local/qemu/lab/find-forward.ts';
 import { findLeader, waitForHa } from '../../image/local/qemu/lab/observe.ts';
 import { openImage } from '../../image/local/qemu/machine/image.ts';
 import type { Machine } from '../../image/local/qemu/machine/machine.ts';
-import { PortScan, range } from '../../image/local/qemu/switch/port-scan.ts';
+import { PortScan, range } from '../../image/local/qemu/switch/testing/port-scan.ts';
 import { PageLoad, summarize } from '../../runtime/testing/page-load.ts';
 import { findPages, manifest, measureOutage, waitForPage } from '../demo/page.ts';
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../kubectl-command.ts';

@@ -11,7 +11,7 @@ import {
   readStatus,
   waitForHa,
 } from '../../image/local/qemu/lab/observe.ts';
-import { startCluster } from '../../image/local/qemu/lab/saved-machines.ts';
+import { startCluster } from '../../image/local/qemu/lab/testing/saved-machines.ts';
 import { waitUntil } from '../../image/local/qemu/lab/wait.ts';
 import type { Machine } from '../../image/local/qemu/machine/machine.ts';
 import { untilStatus } from '../../runtime/admin/testing/cluster-waits.ts';

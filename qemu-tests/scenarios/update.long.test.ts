@@ -7,7 +7,7 @@
 import path from 'node:path';
 import t from 'tap';
 import { askInfo, putKey, waitForHa } from '../../image/local/qemu/lab/observe.ts';
-import { makeUpdateDisk } from '../../image/local/qemu/lab/update-disk.ts';
+import { makeUpdateDisk } from '../../image/local/qemu/lab/testing/update-disk.ts';
 import { waitUntil } from '../../image/local/qemu/lab/wait.ts';
 import type { BootImage } from '../../image/local/qemu/machine/image.ts';
 import type { Machine } from '../../image/local/qemu/machine/machine.ts';

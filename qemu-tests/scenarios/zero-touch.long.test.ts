@@ -17,11 +17,11 @@ import {
   readStatus,
   waitForHa,
 } from '../../image/local/qemu/lab/observe.ts';
-import { withDataPartition } from '../../image/local/qemu/lab/search-disk.ts';
+import { withDataPartition } from '../../image/local/qemu/lab/testing/search-disk.ts';
 import { waitUntil } from '../../image/local/qemu/lab/wait.ts';
 import { openImage } from '../../image/local/qemu/machine/image.ts';
 import type { Machine, PowerOnOptions } from '../../image/local/qemu/machine/machine.ts';
-import { PortScan, range } from '../../image/local/qemu/switch/port-scan.ts';
+import { PortScan, range } from '../../image/local/qemu/switch/testing/port-scan.ts';
 import type { ClusterStatus } from '../../runtime/admin/protocol.ts';
 import { readAuthority } from '../../runtime/cluster/members/roster.ts';
 import { StateView } from '../../runtime/datastore/state-machine/reading.ts';

@@ -5,7 +5,7 @@ import { truncateSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
 import { waitForCluster } from '../../../image/local/qemu/lab/observe.ts';
-import { makeUpdateDisk } from '../../../image/local/qemu/lab/update-disk.ts';
+import { makeUpdateDisk } from '../../../image/local/qemu/lab/testing/update-disk.ts';
 import type { Machine } from '../../../image/local/qemu/machine/machine.ts';
 import type { ClusterStatus } from '../../../runtime/admin/protocol.ts';
 import { encodeTable } from '../../../runtime/base/formats/gpt/gpt.ts';

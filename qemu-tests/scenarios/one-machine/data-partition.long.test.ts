@@ -1,14 +1,14 @@
 /** Tests the data partition after a factory reset, after damage, and on a larger disk. */
 import t from 'tap';
+import { askInfo, getKey, putKey, waitForCluster } from '../../../image/local/qemu/lab/observe.ts';
 import {
   findPartition,
   growDisk,
   offsetOf,
   readDisk,
   wipeDisk,
-} from '../../../image/local/qemu/lab/disk-surgery.ts';
-import { askInfo, getKey, putKey, waitForCluster } from '../../../image/local/qemu/lab/observe.ts';
-import { startCluster } from '../../../image/local/qemu/lab/saved-machines.ts';
+} from '../../../image/local/qemu/lab/testing/disk-surgery.ts';
+import { startCluster } from '../../../image/local/qemu/lab/testing/saved-machines.ts';
 import { waitUntil } from '../../../image/local/qemu/lab/wait.ts';
 import type { Machine } from '../../../image/local/qemu/machine/machine.ts';
 import type { ResetAnswer } from '../../../runtime/admin/protocol.ts';

@@ -7,10 +7,15 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import t from 'tap';
-import { findPartition, growDisk, offsetOf, readDisk } from '../../../image/local/qemu/lab/disk-surgery.ts';
 import { askInfo, putKey } from '../../../image/local/qemu/lab/observe.ts';
-import { withDataPartition } from '../../../image/local/qemu/lab/search-disk.ts';
-import { makeUpdateDisk } from '../../../image/local/qemu/lab/update-disk.ts';
+import {
+  findPartition,
+  growDisk,
+  offsetOf,
+  readDisk,
+} from '../../../image/local/qemu/lab/testing/disk-surgery.ts';
+import { withDataPartition } from '../../../image/local/qemu/lab/testing/search-disk.ts';
+import { makeUpdateDisk } from '../../../image/local/qemu/lab/testing/update-disk.ts';
 import { waitUntil } from '../../../image/local/qemu/lab/wait.ts';
 import { openImage } from '../../../image/local/qemu/machine/image.ts';
 import { Machine, type PowerOnOptions } from '../../../image/local/qemu/machine/machine.ts';

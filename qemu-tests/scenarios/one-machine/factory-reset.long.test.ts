@@ -6,7 +6,7 @@ import { copyFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
 import { askInfo } from '../../../image/local/qemu/lab/observe.ts';
-import { startCluster } from '../../../image/local/qemu/lab/saved-machines.ts';
+import { startCluster } from '../../../image/local/qemu/lab/testing/saved-machines.ts';
 import { waitUntil } from '../../../image/local/qemu/lab/wait.ts';
 import { openImage } from '../../../image/local/qemu/machine/image.ts';
 import type { Machine } from '../../../image/local/qemu/machine/machine.ts';

@@ -1,8 +1,8 @@
 /** A power cut during the first start can tear the partition table, which a BIOS or u-boot leaves torn. */
 import { execFileSync } from 'node:child_process';
 import t from 'tap';
-import { findPartition } from '../../../image/local/qemu/lab/disk-surgery.ts';
 import { waitForCluster } from '../../../image/local/qemu/lab/observe.ts';
+import { findPartition } from '../../../image/local/qemu/lab/testing/disk-surgery.ts';
 import { sectorSize } from '../../../runtime/base/formats/gpt/layout.ts';
 import {
   aloneRecipe,

@@ -5,7 +5,7 @@
 import t, { type Test } from 'tap';
 import { waitForCluster } from '../../../image/local/qemu/lab/observe.ts';
 import { escapeValue } from '../../../image/local/qemu/machine/command-line.ts';
-import { range } from '../../../image/local/qemu/switch/port-scan.ts';
+import { range } from '../../../image/local/qemu/switch/testing/port-scan.ts';
 import { VirtualSwitch } from '../../../image/local/qemu/switch/virtual-switch.ts';
 import { whyNoMachines } from '../../../runtime/kubernetes/network/testing/machines.ts';
 import { until } from '../../../runtime/testing/until.ts';

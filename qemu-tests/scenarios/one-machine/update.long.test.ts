@@ -5,7 +5,7 @@
 import path from 'node:path';
 import t, { type Test } from 'tap';
 import { askInfo, putKey, readStatus, waitForCluster } from '../../../image/local/qemu/lab/observe.ts';
-import { startCluster } from '../../../image/local/qemu/lab/saved-machines.ts';
+import { startCluster } from '../../../image/local/qemu/lab/testing/saved-machines.ts';
 import type { Machine } from '../../../image/local/qemu/machine/machine.ts';
 import type { SystemStatus } from '../../../runtime/admin/protocol.ts';
 import { copyDisk, waitForSystem } from '../../rollback/cell.ts';

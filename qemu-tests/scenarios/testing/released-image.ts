@@ -12,7 +12,7 @@ import {
   unpackSources,
   whyMissing,
 } from '../../../image/dev/released-versions.ts';
-import { makeUpdateDisk } from '../../../image/local/qemu/lab/update-disk.ts';
+import { makeUpdateDisk } from '../../../image/local/qemu/lab/testing/update-disk.ts';
 import { type BootImage, openImage } from '../../../image/local/qemu/machine/image.ts';
 import type { MachineOptions } from '../../../image/local/qemu/machine/machine.ts';
 import { previousVersion } from '../../../runtime/base/previous-version.ts';

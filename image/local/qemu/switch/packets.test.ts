@@ -1,6 +1,6 @@
 import t from 'tap';
 import { fc } from '../../../../runtime/testing/fast-check.ts';
-import { bytesOf, decodePacket, encodeArp, encodeTcp, encodeUdp, tcpFlags } from './packets.ts';
+import { bytesOf, decodePacket, encodeArp, encodeTcp, encodeUdp, tcpFlags } from './testing/packets.ts';
 
 const own = { mac: bytesOf('52:54:00:ff:00:01'), ip: bytesOf('10.77.8.1') };
 const to = { mac: bytesOf('52:54:00:00:00:01'), ip: bytesOf('10.77.0.1') };

@@ -3,9 +3,9 @@
  * the type and the name by which devices find updates.
  */
 import { type FileHandle, open } from 'node:fs/promises';
-import { backupSectors, encodeTable } from '../../../../runtime/base/formats/gpt/gpt.ts';
-import { sectorSize } from '../../../../runtime/base/formats/gpt/layout.ts';
-import { updatePartitionName, updatePartitionType } from '../../../../runtime/machine/updates/format.ts';
+import { backupSectors, encodeTable } from '../../../../../runtime/base/formats/gpt/gpt.ts';
+import { sectorSize } from '../../../../../runtime/base/formats/gpt/layout.ts';
+import { updatePartitionName, updatePartitionType } from '../../../../../runtime/machine/updates/format.ts';
 
 const firstLba = 2048;
 const pieceBytes = 4 * 1024 * 1024;

@@ -1,8 +1,8 @@
 /** Reads and changes the disk of a machine that is off. */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, rmSync } from 'node:fs';
-import { decodeTable, type Partition, primarySectors } from '../../../../runtime/base/formats/gpt/gpt.ts';
-import { sectorSize } from '../../../../runtime/base/formats/gpt/layout.ts';
+import { decodeTable, type Partition, primarySectors } from '../../../../../runtime/base/formats/gpt/gpt.ts';
+import { sectorSize } from '../../../../../runtime/base/formats/gpt/layout.ts';
 
 /** Reads bytes of the disk as the machine sees it. Offset and length are multiples of the sector size. */
 export function readDisk(diskFile: string, offset: number, length: number): Buffer {

@@ -3,7 +3,7 @@
  */
 import { execFileSync } from 'node:child_process';
 import { closeSync, openSync, readSync, rmSync } from 'node:fs';
-import { sectorSize } from '../../../../runtime/base/formats/gpt/layout.ts';
+import { sectorSize } from '../../../../../runtime/base/formats/gpt/layout.ts';
 import { findPartition, offsetOf } from './disk-surgery.ts';
 
 const chunkBytes = 8 * 1024 * 1024;

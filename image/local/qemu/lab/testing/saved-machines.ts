@@ -6,11 +6,11 @@
  */
 import { existsSync, mkdtempSync, renameSync, rmSync, statSync } from 'node:fs';
 import path from 'node:path';
-import type { BootImage } from '../machine/image.ts';
-import type { Machine } from '../machine/machine.ts';
-import type { SavedMachine } from '../machine/saved-machine.ts';
-import type { Lab } from './lab.ts';
-import { waitForCluster } from './observe.ts';
+import type { BootImage } from '../../machine/image.ts';
+import type { Machine } from '../../machine/machine.ts';
+import type { SavedMachine } from '../../machine/saved-machine.ts';
+import type { Lab } from '../lab.ts';
+import { waitForCluster } from '../observe.ts';
 
 export interface StartOptions {
   /** The lab's image, which must boot directly (without firmware). */

@@ -4,7 +4,7 @@
  */
 import net from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
-import { encodeFrame, FrameReader } from './frames.ts';
+import { encodeFrame, FrameReader } from '../frames.ts';
 import {
   bytesOf,
   decodePacket,
