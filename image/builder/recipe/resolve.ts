@@ -24,7 +24,9 @@ export async function resolveRecipe({ recipe, written }: ParsedRecipe, file: str
   const directory = path.dirname(file);
   const files = await Promise.all(recipe.files.map((one) => withContent(one, directory)));
   const images = await Promise.all(
-    recipe.images.map((one) => resolveImage({ ...one, isStrict: recipe.strict }, file, recipe.keys)),
+    recipe.images.map((one) =>
+      resolveImage(recipe.strict ? { ...one, isStrict: true } : one, file, recipe.keys),
+    ),
   );
   const certificates = await Promise.all(recipe.certificates.map((one) => certificateText(one, directory)));
   const registries = await Promise.all(recipe.registries.map((one) => withCaText(one, directory)));
