@@ -95,7 +95,7 @@ t.test('an upload continues after an interruption, and refuses what no machine w
   await t.rejects(begin(updateOf('2', true)), /not signed with the key/);
   await t.rejects(begin(makeUpdate({ version: '2' })), /for the image edge .* which no machine runs/);
   await t.rejects(begin(updateOf('0.9')), /run a newer one/);
-  await t.rejects(upload.offer({ sha256: 'x' }), /sha256/);
+  t.throws(() => methods.parse('update.offer', { sha256: 'x' }), /sha256/);
   for (const bad of [update.subarray(0, -1), Buffer.from(update).fill(7, update.length - 9)]) {
     await begin(bad);
     await upload.piece({ sha256: sha256(bad), offset: 0, data: bad.toString('base64') });
