@@ -37,24 +37,7 @@ export const localClusterCommands: readonly Command[] = [
     ],
     examples: ['trivet up', 'trivet up kitchen.yaml --nodes 3 --publish 8080:30080'],
     place: 'workstation',
-    run: async (input) => {
-      const { upCommand } = await import('./up.ts');
-      return upCommand({
-        recipe: input.args[0],
-        nodes: input.text('nodes') === undefined ? undefined : input.count('nodes', 1),
-        name: input.text('name'),
-        publish: input.texts('publish'),
-        offline: input.flag('offline'),
-        witness: input.flag('witness'),
-        ipFamily: input.text('ipFamily'),
-        slots: input.flag('slots'),
-        apiOnly: input.flag('apiOnly'),
-        kubeconfig: input.text('kubeconfig'),
-        limitSeconds: input.count('timeout', 1),
-        waitSeconds: input.text('wait') === undefined ? undefined : input.count('wait', 0),
-        json: input.flag('json'),
-      });
-    },
+    run: async (input) => (await import('./up.ts')).upCommand(input),
   },
   {
     name: 'machines',

@@ -2,6 +2,8 @@
 
 import path from 'node:path';
 import { isRunning } from '../../runtime/base/process-identity.ts';
+import { printText } from '../../runtime/cli/print.ts';
+import type { Input } from '../../runtime/cli/words/command.ts';
 import { describeVerdict } from '../../runtime/components/manifests/state/describe-verdict.ts';
 import { BuildError } from '../base/build-error.ts';
 import { sudoUser } from '../base/process/sudo-user.ts';
@@ -33,22 +35,6 @@ import type { SupervisorRequests } from '../local/up/supervisor.ts';
 import { updateCluster } from '../local/up/update-cluster.ts';
 import { findKubeconfig, useOwnHome } from '../local/up/user-kubeconfig.ts';
 
-export interface UpOptions {
-  readonly recipe: string | undefined;
-  readonly nodes: number | undefined;
-  readonly name: string | undefined;
-  readonly publish: readonly string[];
-  readonly witness?: boolean;
-  readonly slots?: boolean;
-  readonly ipFamily?: string | undefined;
-  readonly offline: boolean;
-  readonly apiOnly: boolean;
-  readonly kubeconfig: string | undefined;
-  readonly limitSeconds: number;
-  readonly waitSeconds?: number | undefined;
-  readonly json: boolean;
-}
-
 /** The output of `--json`. */
 export interface UpReport {
   readonly name: string;
@@ -76,20 +62,19 @@ const defaultWaitSeconds = 60;
 
 const ofEveryImage = 'the image’s kernel modules and machine-wide sysctls (such as vm.max_map_count)';
 
-export async function upCommand(options: UpOptions): Promise<void> {
-  const name = readClusterName(options.name);
-  if ((options.nodes ?? 1) > maxNodes)
-    throw new BuildError(
-      'usage',
-      `--nodes ${options.nodes}: it must be a whole number from 1 to ${maxNodes}.`,
-    );
-  if (options.witness && (options.nodes ?? 3) < 3)
+export async function upCommand(input: Input): Promise<void> {
+  const [nodes, limitSeconds] = [input.countIfGiven('nodes', 1), input.count('timeout', 1)];
+  const waitSeconds = input.countIfGiven('wait', 0) ?? (input.flag('json') ? 0 : defaultWaitSeconds);
+  const name = readClusterName(input.text('name'));
+  if ((nodes ?? 1) > maxNodes)
+    throw new BuildError('usage', `--nodes ${nodes}: it must be a whole number from 1 to ${maxNodes}.`);
+  if (input.flag('witness') && (nodes ?? 3) < 3)
     throw new BuildError('usage', '--witness needs two other nodes: use --nodes 3, or leave --nodes out.');
-  const ports = options.publish.map(parsePublishedPort);
-  const ipFamily = networkFamilies.find((one) => one === options.ipFamily?.toLowerCase());
-  if (ipFamily === undefined && options.ipFamily !== undefined)
+  const ports = input.texts('publish').map(parsePublishedPort);
+  const ipFamily = networkFamilies.find((one) => one === input.text('ipFamily')?.toLowerCase());
+  if (ipFamily === undefined && input.text('ipFamily') !== undefined)
     throw new BuildError('usage', `--ip-family must be one of ${networkFamilies.join(', ')}.`);
-  if (ipFamily === 'ipv6' && !options.offline)
+  if (ipFamily === 'ipv6' && !input.flag('offline'))
     throw new BuildError(
       'usage',
       'The way out of a local cluster needs IPv4: add --offline, or use --ip-family dual.',
@@ -99,37 +84,38 @@ export async function upCommand(options: UpOptions): Promise<void> {
       [port],
       ipFamily === 'dual' && port.target?.includes(':') ? ipv6Addresses : primaryAddresses({ ipFamily }),
     );
-  const recipeFile = options.recipe === undefined ? null : findRecipe(options.recipe);
-  const isApiOnly = options.apiOnly || process.geteuid?.() !== 0;
+  const [recipe] = input.args;
+  const recipeFile = recipe === undefined ? null : findRecipe(recipe);
+  const isApiOnly = input.flag('apiOnly') || process.geteuid?.() !== 0;
   const said = new Set<string>();
   const say = (text: string): void => {
     said.add(text);
     process.stderr.write(`${text}\n`);
   };
-  if (isApiOnly && !options.apiOnly)
+  if (isApiOnly && !input.flag('apiOnly'))
     say('Without root, only the Kubernetes API starts, and no pod runs. For pods, use: sudo trivet up');
   useOwnHome();
   const directory = path.join(clustersDirectory(), name);
   const record = readRecord(directory);
   const running = recipeFile !== null && isRunning(record) ? record : null;
-  const kubeconfig = running?.kubeconfig ?? findKubeconfig(options.kubeconfig);
-  if (options.kubeconfig !== undefined && path.resolve(options.kubeconfig) !== kubeconfig.file)
+  const namedKubeconfig = input.text('kubeconfig');
+  const kubeconfig = running?.kubeconfig ?? findKubeconfig(namedKubeconfig);
+  if (namedKubeconfig !== undefined && path.resolve(namedKubeconfig) !== kubeconfig.file)
     throw new BuildError(
       'usage',
       `The cluster ${name} is running already, and is in ${kubeconfig.file}. Leave out --kubeconfig, and use: trivet kubeconfig --out FILE`,
     );
-  const { nodes, offline: isOffline, limitSeconds } = options;
-  const hasWitness = options.witness === true && !isApiOnly;
+  const hasWitness = input.flag('witness') && !isApiOnly;
   const shared = {
     hasWitness,
     ipFamily,
-    hasSlots: options.slots === true && !isApiOnly,
+    hasSlots: input.flag('slots') && !isApiOnly,
     name,
     directory,
     recipeFile,
     isApiOnly,
     ports,
-    isOffline,
+    isOffline: input.flag('offline'),
     limitSeconds,
     onStep: say,
   };
@@ -144,7 +130,7 @@ export async function upCommand(options: UpOptions): Promise<void> {
       ? null
       : await awaitApplication({
           observe: () => controlAt<SupervisorRequests>(control)('observe', null),
-          waitSeconds: options.waitSeconds ?? (options.json ? 0 : defaultWaitSeconds),
+          waitSeconds,
           onStep: say,
         });
   const report: UpReport = {
@@ -163,11 +149,11 @@ export async function upCommand(options: UpOptions): Promise<void> {
     floating: cluster.floating,
     network: cluster.network,
     logs,
-    skipped: [...cluster.skipped, ...(apiOnly ? optionsForNodes(options) : [ofEveryImage])],
+    skipped: [...cluster.skipped, ...(apiOnly ? optionsForNodes(input) : [ofEveryImage])],
     borrowed: cluster.borrowed,
     application,
   };
-  process.stdout.write(`${options.json ? JSON.stringify(report, null, 2) : formatReport(report)}\n`);
+  printText(input, report, `${formatReport(report)}\n`);
   if (!application?.release || !isUndone(application)) return;
   const verdict = describeVerdict(application.release);
   const advice = `Correct the recipe, and run this command again. To try the same release again: trivet update retry${optionFor(report.context)}`;
@@ -178,21 +164,14 @@ export async function upCommand(options: UpOptions): Promise<void> {
 }
 
 /** The given options that have no effect if only the API runs. */
-function optionsForNodes({
-  nodes = 1,
-  publish,
-  offline,
-  witness,
-  slots,
-  ipFamily,
-}: UpOptions): readonly string[] {
+function optionsForNodes(input: Input): readonly string[] {
   const given = {
-    '--nodes': nodes > 1,
-    '--publish': publish.length > 0,
-    '--offline': offline,
-    '--witness': witness,
-    '--slots': slots,
-    '--ip-family': ipFamily !== undefined,
+    '--nodes': Number(input.text('nodes')) > 1,
+    '--publish': input.texts('publish').length > 0,
+    '--offline': input.flag('offline'),
+    '--witness': input.flag('witness'),
+    '--slots': input.flag('slots'),
+    '--ip-family': input.text('ipFamily') !== undefined,
   };
   return Object.entries(given).flatMap(([option, isGiven]) => (isGiven ? [option] : []));
 }

@@ -4,23 +4,25 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { AddonStatus, AddonsAnswer } from '../admin/addons.ts';
 import { type AgentAddress, askAgent } from '../admin/client.ts';
-import { textOfLines } from '../base/terminal-output.ts';
 import { type AddonName, addons, isAddonName } from '../config/addons/list.ts';
 import { readAddonName, readChanges } from './addon-words.ts';
 import { canAsk, confirm } from './ask-person.ts';
+import { print } from './print.ts';
 import type { Input } from './words/command.ts';
 import { CommandError } from './words/command-error.ts';
 
 const pollMilliseconds = 500;
 
 export async function addonsCommand(agent: AgentAddress, input: Input): Promise<void> {
-  print(await readAddons(agent), input);
+  const answer = await askAgent(agent, 'addons');
+  print(input, answer, formatAddons(answer));
 }
 
 export async function enableCommand(agent: AgentAddress, input: Input): Promise<void> {
   const name = readAddonName(input.args[0] ?? '');
   const changes = { ...readChanges(name, input.texts('set'), input.texts('unset')), enabled: true };
-  print(await change(agent, name, changes, input.count('timeout', 0)), input);
+  const answer = await change(agent, name, changes, input.count('timeout', 0));
+  print(input, answer, formatAddons(answer));
 }
 
 export async function disableCommand(agent: AgentAddress, input: Input): Promise<void> {
@@ -30,7 +32,7 @@ export async function disableCommand(agent: AgentAddress, input: Input): Promise
     throw new CommandError('Nothing was changed.', 1);
   const answer = await change(agent, name, { enabled: false }, input.count('timeout', 1));
   await askAgent(agent, 'addons.cleanUp', { name, deleteData }, { timeoutMilliseconds: 120_000 });
-  print(answer, input);
+  print(input, answer, formatAddons(answer));
   if (data && !input.flag('json')) process.stdout.write(`${deleteData ? 'Deleted' : 'Kept'}: ${data}.\n`);
 }
 
@@ -42,7 +44,7 @@ async function change(
   seconds: number,
 ): Promise<AddonsAnswer> {
   // Change nothing through a node that could not report the result.
-  await readAddons(agent);
+  await askAgent(agent, 'addons');
   await askAgent(agent, 'settings', { action: 'merge', key: `addons.${name}`, value });
   const endMilliseconds = performance.now() + seconds * 1000;
   const hasFollowed = ({ state, settings }: AddonStatus): boolean =>
@@ -53,7 +55,7 @@ async function change(
   // A removed setting cannot be compared, so first wait until the node has reported to the leader.
   if (Object.values(value).includes(null)) await sleep(3 * pollMilliseconds);
   for (;;) {
-    const answer = await readAddons(agent);
+    const answer = await askAgent(agent, 'addons');
     const own = answer.addons.filter((addon) => addon.name === name);
     if (own.every(hasFollowed)) return { ...answer, addons: own };
     if (performance.now() >= endMilliseconds) {
@@ -67,15 +69,7 @@ async function change(
   }
 }
 
-function readAddons(agent: AgentAddress): Promise<AddonsAnswer> {
-  return askAgent(agent, 'addons');
-}
-
-function print(answer: AddonsAnswer, input: Input): void {
-  process.stdout.write(input.flag('json') ? `${JSON.stringify(answer, null, 2)}\n` : formatAddons(answer));
-}
-
-export function formatAddons(answer: AddonsAnswer): string {
+function formatAddons(answer: AddonsAnswer): readonly string[] {
   const width = Math.max(...answer.addons.map(({ name }) => name.length));
   const lines = answer.addons.flatMap(({ name, state, settings, details, problems }) => {
     const description = isAddonName(name) ? addons[name] : null;
@@ -91,5 +85,5 @@ export function formatAddons(answer: AddonsAnswer): string {
       ),
     ];
   });
-  return textOfLines([...lines, ...answer.warnings.map((text) => `warning: ${text}`)]);
+  return [...lines, ...answer.warnings.map((text) => `warning: ${text}`)];
 }

@@ -1,21 +1,19 @@
 /** `trivet alerts list` and `trivet alerts test`. */
 import { type AgentAddress, askAgent } from '../admin/client.ts';
 import { textOf } from '../components/alerts/messages.ts';
+import { printText } from './print.ts';
 import type { Input } from './words/command.ts';
 import { CommandError } from './words/command-error.ts';
 
 export async function alertsCommand(agent: AgentAddress, input: Input): Promise<void> {
   const [operation = 'list'] = input.args;
-  const print = (answer: object, lines: readonly string[]) => {
-    const shown = input.flag('json') ? [JSON.stringify(answer, null, 2)] : lines;
-    process.stdout.write(shown.map((line) => `${line}\n`).join(''));
-  };
   if (operation === 'list') {
     const answer = await askAgent(agent, 'alerts.list');
-    print(answer, [
+    const lines = [
       textOf(answer) || 'No alert is firing.',
       ...answer.warnings.map((text) => `warning: ${text}`),
-    ]);
+    ];
+    printText(input, answer, `${lines.join('\n')}\n`);
     return;
   }
   if (operation !== 'test')
@@ -24,9 +22,6 @@ export async function alertsCommand(agent: AgentAddress, input: Input): Promise<
       2,
     );
   const answer = await askAgent(agent, 'alerts.test');
-  print(
-    answer,
-    answer.sent.map((receiver) => `Sent to ${receiver}.`),
-  );
+  printText(input, answer, answer.sent.map((receiver) => `Sent to ${receiver}.\n`).join(''));
   if (answer.failures.length > 0) throw new CommandError(answer.failures.join('\n'), 1);
 }

@@ -4,6 +4,7 @@
  */
 import { type AgentAddress, askAgent } from '../admin/client.ts';
 import type { ApiKeysAnswer } from '../admin/protocol.ts';
+import { printText } from './print.ts';
 import type { Input } from './words/command.ts';
 import { usageError } from './words/command-error.ts';
 
@@ -12,7 +13,7 @@ export async function apiKeysCommand(agent: AgentAddress, input: Input): Promise
   if (operation !== 'status' && operation !== 'rotate' && operation !== 'retire')
     throw usageError(`api-keys ${operation}: there is no such action; use status, rotate or retire.`);
   const answer = await askAgent(agent, 'api-keys', { action: operation });
-  process.stdout.write(`${input.flag('json') ? JSON.stringify(answer, null, 2) : formatApiKeys(answer)}\n`);
+  printText(input, answer, `${formatApiKeys(answer)}\n`);
 }
 
 export function formatApiKeys({ secrets, earlier, waitingFor, earlierTokenKeys }: ApiKeysAnswer): string {

@@ -2,6 +2,7 @@
 
 import { type AgentAddress, askAgent } from '../admin/client.ts';
 import type { AuthorityAnswer } from '../admin/protocol.ts';
+import { printText } from './print.ts';
 import { formatSeconds, readTtl } from './token.ts';
 import type { Input } from './words/command.ts';
 import { usageError } from './words/command-error.ts';
@@ -18,7 +19,7 @@ export async function authorityCommand(agent: AgentAddress, input: Input): Promi
     process.stderr.write(
       'trivet: there is no overlap, because a node was just removed. Create kubeconfigs again now.\n',
     );
-  process.stdout.write(`${input.flag('json') ? JSON.stringify(answer, null, 2) : formatAuthority(answer)}\n`);
+  printText(input, answer, `${formatAuthority(answer)}\n`);
 }
 
 export function formatAuthority({ authority, waitingFor, overlapSeconds }: AuthorityAnswer): string {

@@ -24,17 +24,12 @@ import { memberFile } from '../config/member-file.ts';
 import { installPaths } from '../machine/install/paths.ts';
 import { withWritableBootPartition } from '../machine/updates/boot-partition.ts';
 import { readDevice } from '../machine/updates/device.ts';
+import { agentOf, machineOf } from './commands/reach-node.ts';
 import { formatExplained, valuesTree } from './config-lines.ts';
+import { printText } from './print.ts';
 import { isSettingsOperation, settingsCommand } from './settings.ts';
+import type { Input } from './words/command.ts';
 import { CommandError, usageError } from './words/command-error.ts';
-
-export interface ConfigOptions {
-  readonly agent: AgentAddress;
-  readonly explain: boolean;
-  readonly json: boolean;
-  /** How many seconds `collect` and `ready` try to reach the platform. */
-  readonly timeout: number;
-}
 
 /**
  * The paths that the systemd units of a device or of an installation use. Only `credentials` differs from
@@ -49,25 +44,26 @@ export const deviceConfigPaths: ConfigPaths & { readonly collected: string; read
     credentials: '/run/credentials/@system',
   };
 
-export async function configCommand(
-  operation: string | undefined,
-  words: readonly string[],
-  options: ConfigOptions,
-): Promise<void> {
-  if (isSettingsOperation(operation)) return settingsCommand(operation, words, options);
+export async function configCommand(input: Input): Promise<void> {
+  const [operation, ...words] = input.args;
+  const agent = operation === undefined ? machineOf(input) : agentOf(input);
+  const seconds = input.count('timeout', 1);
+  if (isSettingsOperation(operation)) return settingsCommand(operation, agent, input);
   if (operation !== undefined && !['collect', 'forget', 'machine', 'ready', 'uplink'].includes(operation)) {
     throw usageError(
       `There is no "config ${operation}": use set, unset, settings, or no operation. See: trivet config --help`,
     );
   }
   if (words.length > 0) throw usageError(`Usage: trivet config ${operation}, without "${words.join(' ')}"`);
-  if (operation === 'collect') return collect(options.timeout);
+  if (operation === 'collect') return collect(seconds);
   if (operation === 'forget') return forget();
   if (operation === 'machine') return machine();
-  if (operation === 'ready') return reportReady(options.timeout);
+  if (operation === 'ready') return reportReady(seconds);
   if (operation === 'uplink') return (await import('../machine/uplink/run-uplink.ts')).runUplink();
-  const report = await fetchReport(options.agent);
-  process.stdout.write(formatReport(report, options));
+  const report = await fetchReport(agent);
+  const config = valuesTree(report);
+  const text = input.flag('explain') ? formatExplained(report) : stringify(config, { lineWidth: 0 });
+  printText(input, { ...report, config }, text);
 }
 
 /** Asks the agent. If no agent runs, reads the files that the agent would read. */
@@ -83,11 +79,6 @@ async function fetchReport(agent: AgentAddress): Promise<ConfigReport> {
       throw new CommandError((cause as Error).message);
     }
   }
-}
-
-function formatReport(report: ConfigReport, { explain, json }: ConfigOptions): string {
-  if (json) return `${JSON.stringify({ ...report, config: valuesTree(report) }, null, 2)}\n`;
-  return explain ? formatExplained(report) : stringify(valuesTree(report), { lineWidth: 0 });
 }
 
 /** Implements `trivet config collect`. Fails if the platform does not answer, so that systemd tries again. */

@@ -1,11 +1,9 @@
 /** Connects a command to a remote node. The command then works as if it ran on that node. */
 
-import { AdminClient, AdminError } from '../admin/client.ts';
+import { AdminClient } from '../admin/client.ts';
 import { openRelay } from '../cluster/operator/session.ts';
 import { alpn } from '../peers/alpn.ts';
-import { explain, isTemporary } from './remote-errors.ts';
-import { openSession, type RemoteOptions, type Session } from './remote-session.ts';
-import { CommandError } from './words/command-error.ts';
+import { failureOf, openSession, type RemoteOptions, type Session } from './remote-session.ts';
 
 /**
  * Opens the administration protocol of a remote node. Rejects with `AdminError` if another attempt may
@@ -19,7 +17,6 @@ export async function connectSession(session: Session): Promise<AdminClient> {
   try {
     return new AdminClient(await openRelay(alpn.administration, session));
   } catch (error) {
-    const { message } = explain(error as Error, session);
-    throw isTemporary(error as Error) ? new AdminError('unreachable', message) : new CommandError(message);
+    throw failureOf(error as Error, session);
   }
 }

@@ -2,7 +2,6 @@
 
 import { hostname, networkInterfaces } from 'node:os';
 import { type AdminClient, connectAdmin } from '../admin/client.ts';
-import type { AdminMethod, AdminParams, AdminResult } from '../admin/methods.ts';
 import type { ClusterStatus, EnrolmentAnswer } from '../admin/protocol.ts';
 import { pause, realClock } from '../base/clock.ts';
 import { machineInterfaces } from '../base/cluster-network.ts';
@@ -10,20 +9,8 @@ import { lineSize } from '../machine/console/drawing.ts';
 import { type ConsoleFacts, usableAddresses } from '../machine/console/facts.ts';
 import { renderScreen } from '../machine/console/screen.ts';
 import { ConsoleTerminal, consoleDevices } from '../machine/console/terminals.ts';
-import { CommandError } from './words/command-error.ts';
-
-export interface ConsoleOptions {
-  readonly socket: string;
-  /** Use these devices instead of the kernel's consoles. */
-  readonly devices: readonly string[];
-  /**
-   * After the start, show nothing until the agent answers, but wait at most this many seconds. This keeps the
-   * boot messages visible.
-   */
-  readonly patience: number;
-  /** Print the screen once to standard output, and end. */
-  readonly once: boolean;
-}
+import { socketOf } from './commands/reach-node.ts';
+import type { Input } from './words/command.ts';
 
 /** The pause between two requests while the status changes. */
 const busyMilliseconds = 2_000;
@@ -35,12 +22,14 @@ const quietMilliseconds = 10_000;
 /** After this many answers without a change, the longer pause is used. */
 const looksUntilQuiet = 10;
 /** The time limit for an answer. It is long because a small machine is busy while it starts. */
-const answerMilliseconds = 15_000;
+const patiently = { timeoutMilliseconds: 15_000 };
 
-export async function consoleCommand(options: ConsoleOptions): Promise<void> {
-  const { socket, devices, patience, once } = options;
-  const observer = new Observer(socket);
-  if (once) {
+export async function consoleCommand(input: Input): Promise<void> {
+  const devices = input.texts('device');
+  // The boot messages stay visible until the agent answers, but at most for this many seconds.
+  const patience = input.count('patience', 0);
+  const observer = new Observer(socketOf(input));
+  if (input.flag('once')) {
     process.stdout.write(`${renderScreen(await observer.look(), lineSize).join('\n')}\n`);
     observer.close();
     return;
@@ -51,11 +40,8 @@ export async function consoleCommand(options: ConsoleOptions): Promise<void> {
     process.stdout.write('This machine has no console to show its status on.\n');
     return;
   }
-  const stopped = new Promise<void>((resolve) => {
-    for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, resolve);
-  });
   const stop = new AbortController();
-  void stopped.then(() => stop.abort());
+  for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => stop.abort());
   await watch(observer, terminals, patience * 1000, stop.signal);
   for (const terminal of terminals) terminal.close();
   observer.close();
@@ -108,8 +94,8 @@ class Observer {
   async look(): Promise<ConsoleFacts> {
     try {
       this.#client ??= await connectAdmin(this.#socket);
-      this.#status = await this.#ask('status', {});
-      this.#enrolment = await this.#lookAtEnrolment(this.#status);
+      this.#status = await this.#client.request('status', {}, patiently);
+      this.#enrolment = await this.#lookAtEnrolment(this.#client, this.#status);
       this.#silence = null;
     } catch (error) {
       this.close();
@@ -131,24 +117,18 @@ class Observer {
   }
 
   /** Returns null while the cluster has no leader, because only the leader knows the state of enrolment. */
-  async #lookAtEnrolment({ self, leader }: ClusterStatus): Promise<EnrolmentAnswer | null> {
+  async #lookAtEnrolment(
+    client: AdminClient,
+    { self, leader }: ClusterStatus,
+  ): Promise<EnrolmentAnswer | null> {
     if (self.state !== 'member' || leader === null) return null;
     try {
-      return await this.#ask('nodes.enrolment', { action: 'list' });
+      return await client.request('nodes.enrolment', { action: 'list' }, patiently);
     } catch (error) {
       // A refusal means that there is nothing to show. After any other error, keep the last answer, because
       // the leader may just have changed. If the agent itself is gone, the next request will notice.
       return (error as { code?: string }).code === 'refused' ? null : this.#enrolment;
     }
-  }
-
-  #ask<Method extends AdminMethod>(
-    method: Method,
-    params: AdminParams<Method>,
-  ): Promise<AdminResult<Method>> {
-    const client = this.#client;
-    if (client === null) throw new CommandError('There is no connection to the agent.');
-    return client.request(method, params, { timeoutMilliseconds: answerMilliseconds });
   }
 }
 

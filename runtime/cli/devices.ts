@@ -2,12 +2,13 @@
 import { type AgentAddress, askAgent } from '../admin/client.ts';
 import type { SiteDevices } from '../components/devices/list-devices.ts';
 import { alignColumns } from './align-columns.ts';
+import { printText } from './print.ts';
+import type { Input } from './words/command.ts';
 
-export async function devicesCommand(agent: AgentAddress, json: boolean): Promise<void> {
+export async function devicesCommand(agent: AgentAddress, input: Input): Promise<void> {
   const site = await askAgent(agent, 'devices.list');
-  if (json) return void process.stdout.write(`${JSON.stringify(site, null, 2)}\n`);
-  for (const warning of site.warnings) process.stderr.write(`warning: ${warning}\n`);
-  process.stdout.write(`${formatDevices(site).join('\n')}\n`);
+  if (!input.flag('json')) for (const warning of site.warnings) process.stderr.write(`warning: ${warning}\n`);
+  printText(input, site, `${formatDevices(site).join('\n')}\n`);
 }
 
 export function formatDevices({ devices }: SiteDevices): readonly string[] {

@@ -76,3 +76,7 @@ async function follow(
       );
   }
 }
+
+export function tell(sentence: string): void {
+  process.stdout.write(`trivet update: ${sentence}\n`);
+}

@@ -7,9 +7,10 @@ import { megabytes } from '../cluster/backup/manifest.ts';
 import type { ImageList } from '../components/images/protocol.ts';
 import { isReference } from '../kubernetes/node/registries/reference.ts';
 import { alignColumns } from './align-columns.ts';
-import { print, showProgress } from './backup/report.ts';
+import { showProgress } from './backup/report.ts';
 import { readImages } from './image/archive-images.ts';
 import { sendImages } from './image/send-images.ts';
+import { print } from './print.ts';
 import type { Input } from './words/command.ts';
 import { CommandError, usageError } from './words/command-error.ts';
 

@@ -14,6 +14,7 @@ import { protocol } from '../base/protocol.ts';
 import { systemVersion } from '../base/version.ts';
 import { installedAddonUnits } from '../components/needs.ts';
 import { checkPartialConfig } from '../config/partial.ts';
+import { requireText } from '../config/read-yaml.ts';
 import { sampleRules } from '../kubernetes/network/sample-rules.ts';
 import { checkEngine, chooseEngine, type EngineSource, withPrograms } from '../machine/install/engine.ts';
 import type { FirewallMode, FirewallNeeds } from '../machine/install/firewall/entries.ts';
@@ -38,38 +39,17 @@ import { ask, canAsk } from './ask-person.ts';
 import { requireNoObstacle } from './install-obstacles.ts';
 import { openPackage } from './install-package.ts';
 import { askToJoin, readParams } from './join.ts';
+import { printText } from './print.ts';
+import type { Input } from './words/command.ts';
 import { CommandError, usageError } from './words/command-error.ts';
 
-export interface InstallOptions {
-  readonly cluster: string | undefined;
-  /** "-" reads it from standard input. */
-  readonly secret: string | undefined;
-  /** "-" reads it from standard input. */
-  readonly token: string | undefined;
-  /** Addresses of members. */
-  readonly join: readonly string[];
-  readonly name: string | undefined;
-  /** Files with the public keys of operators, or the keys themselves. */
-  readonly operator: readonly string[];
-  readonly expect: number | undefined;
-  readonly witness?: boolean;
-  /** A file with a complete configuration, instead of the options above. */
-  readonly config: string | undefined;
-  /** The archive with the container engine. */
-  readonly engine: string | undefined;
-  /** Default: as before, or `all` for a new installation. */
-  readonly firewall: FirewallMode | undefined;
-  /** How long to wait until the machine is a member, in seconds. 0 does not wait. */
-  readonly timeout: number;
-  /** Never ask. */
-  readonly yes: boolean;
-  readonly json: boolean;
-}
+type InstallOptions = ReturnType<typeof readOptions>;
 
 const socket = `${installPaths.runtime}/trivet.sock`;
 const pauseMilliseconds = 1_000;
 
-export async function installCommand(given: InstallOptions): Promise<void> {
+export async function installCommand(input: Input): Promise<void> {
+  const given = readOptions(input);
   // Other users must be able to run the program. Each file with a secret has its own mode.
   process.umask(0o022);
   const machine = thisMachine();
@@ -83,7 +63,7 @@ export async function installCommand(given: InstallOptions): Promise<void> {
   refuse(validateMachine(facts, { ports: [], containers: false, hasEngine: true }).refusals);
   const say = (line: string): void => void process.stderr.write(`${line}\n`);
   using opened = await openPackage(machine, say);
-  if (opened !== null && given.engine !== undefined)
+  if (opened !== null && input.text('engine') !== undefined)
     throw usageError('A package has its own container engine: leave --engine out.');
   requireNotOlder(machine, { name: opened?.name ?? null, version: systemVersion, protocol });
   const kept = readKeptChoices(machine);
@@ -97,7 +77,7 @@ export async function installCommand(given: InstallOptions): Promise<void> {
   const isUpgrade = existsSync(machine.at(installPaths.record));
   const isJoining = options.token !== undefined;
   const hasEngine =
-    opened !== null || options.engine !== undefined || existsSync(machine.at(installPaths.engine));
+    opened !== null || input.text('engine') !== undefined || existsSync(machine.at(installPaths.engine));
   const { refusals, withoutContainers, hints } = validateMachine(facts, {
     ...settings,
     hasEngine,
@@ -108,7 +88,7 @@ export async function installCommand(given: InstallOptions): Promise<void> {
   if (isUpgrade) await requireNoObstacle(machine);
 
   const hasContainers = withoutContainers === null;
-  const archive = hasContainers ? (options.engine ?? null) : null;
+  const archive = hasContainers ? (input.text('engine') ?? null) : null;
   if (archive !== null) checkEngine(machine, archive);
   const directory = opened === null ? undefined : path.join(opened.directory, versionNames.engine);
   const host = hasContainers ? tryHost(machine, facts, { archive, directory }) : {};
@@ -138,11 +118,34 @@ export async function installCommand(given: InstallOptions): Promise<void> {
   const tcpPorts = [...settings.ports, settings.metricsPort].filter((port) => port !== 0);
   const reachable = openFirewall(machine, { tcpPorts, hasContainers, podRange: null });
   start();
-  const findings = { withoutContainers, hints: [...hints, ...reachable], json: options.json };
-  if (options.timeout === 0) return report(null, findings);
+  const allHints = [...hints, ...reachable];
+  if (options.timeout === 0) return report(input, null, withoutContainers, allHints);
   const deadline = performance.now() + options.timeout * 1000;
   await opened?.awaitTrial(deadline);
-  report(await becomeMember(options, deadline, say), findings);
+  report(input, await becomeMember(options, deadline, say), withoutContainers, allHints);
+}
+
+/** Returns the options that need checking, or that `completeOptions` may fill in. */
+function readOptions(input: Input) {
+  return {
+    cluster: input.text('cluster'),
+    secret: input.text('secret'),
+    token: input.text('token'),
+    join: input.texts('join'),
+    name: input.text('name'),
+    operator: input.texts('operator'),
+    expect: input.countIfGiven('expect', 1),
+    witness: input.flag('witness'),
+    config: input.text('config'),
+    firewall: readFirewallMode(input.text('firewall')),
+    timeout: input.count('timeout', 0),
+    yes: input.flag('yes'),
+  };
+}
+
+function readFirewallMode(text: string | undefined): FirewallMode | undefined {
+  if (text === undefined || text === 'all' || text === 'pods' || text === 'none') return text;
+  throw usageError(`--firewall must be all, pods or none, not "${text}".`);
 }
 
 /** Throws `CommandError` if the kernel cannot run pods. */
@@ -220,16 +223,8 @@ async function completeOptions(
   };
 }
 
-function hasSettings({
-  witness,
-  cluster,
-  secret,
-  token,
-  name,
-  expect,
-  join,
-  operator,
-}: InstallOptions): boolean {
+function hasSettings(options: InstallOptions): boolean {
+  const { witness, cluster, secret, token, name, expect, join, operator } = options;
   return (
     witness || [cluster, secret, token, name, expect, ...join, ...operator].some((one) => one !== undefined)
   );
@@ -244,12 +239,12 @@ function chooseConfig(options: InstallOptions, hasFile: boolean): string | null 
   const { config, cluster, secret, token, name, join, operator, expect } = options;
   try {
     if (config !== undefined) {
-      const text = readFileSync(config, 'utf8');
+      const text = requireText(readFileSync(config), config);
       checkPartialConfig(text, config);
       return text;
     }
     if (hasFile && !hasSettings(options)) return null;
-    const operators = operator.map((key) => (existsSync(key) ? readFileSync(key, 'utf8') : key));
+    const operators = operator.map((key) => (existsSync(key) ? requireText(readFileSync(key), key) : key));
     return writeConfig({
       cluster,
       secret,
@@ -308,20 +303,17 @@ async function untilStatus(
   }
 }
 
-interface Report {
-  readonly withoutContainers: string | null;
-  readonly hints: readonly string[];
-  readonly json: boolean;
-}
-
 /** @param status null if the command has not waited */
-function report(status: ClusterStatus | null, { withoutContainers, hints, json }: Report): void {
+function report(
+  input: Input,
+  status: ClusterStatus | null,
+  withoutContainers: string | null,
+  hints: readonly string[],
+): void {
   const { self = null, clusterName = null, clusterId = null } = status ?? {};
-  if (json) {
-    const facts = { node: self, clusterName, clusterId, containers: withoutContainers === null };
-    process.stdout.write(`${JSON.stringify({ ...facts, withoutContainers, hints }, null, 2)}\n`);
-    return;
-  }
+
+  const facts = { node: self, clusterName, clusterId, containers: withoutContainers === null };
+
   const lines = [
     self === null
       ? 'Trivet is installed, and is starting.'
@@ -330,5 +322,5 @@ function report(status: ClusterStatus | null, { withoutContainers, hints, json }
     ...hints,
     `Next: "trivet status" shows the cluster, and "trivet uninstall" removes Trivet. The configuration is in ${installPaths.config}.`,
   ];
-  process.stdout.write(`${lines.join('\n')}\n`);
+  printText(input, { ...facts, withoutContainers, hints }, `${lines.join('\n')}\n`);
 }

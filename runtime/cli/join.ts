@@ -6,6 +6,8 @@ import { type AgentAddress, askAgent, isAdminError } from '../admin/client.ts';
 import type { JoinAnswer } from '../admin/protocol.ts';
 import { defaultPeerPort, parseEndpoint } from '../peers/address-book.ts';
 import { parseToken } from '../peers/token.ts';
+import { printText } from './print.ts';
+import type { Input } from './words/command.ts';
 import { CommandError, usageError } from './words/command-error.ts';
 
 export interface JoinOptions {
@@ -15,7 +17,6 @@ export interface JoinOptions {
   /** The time limit in seconds. */
   readonly timeout: number;
   readonly witness?: boolean;
-  readonly json: boolean;
 }
 
 const maxAddresses = 16;
@@ -23,22 +24,23 @@ const maxSeconds = 3_600;
 /** Additional time for the agent to clean up after its time limit. */
 const marginMilliseconds = 30_000;
 
-export async function joinCommand(addresses: readonly string[], options: JoinOptions): Promise<void> {
-  const { json } = options;
+export async function joinCommand(agent: AgentAddress, input: Input): Promise<void> {
+  const [json, witness] = [input.flag('json'), input.flag('witness')];
+  const options = { agent, witness, token: input.text('token'), timeout: input.count('timeout', 1) };
   // With --json, standard output contains only the answer.
   const say = (line: string): void => void (json ? process.stderr : process.stdout).write(`${line}\n`);
-  const answer = await askToJoin(addresses, options, say);
-  if (options.witness && !answer.isWitness)
+  const answer = await askToJoin(input.args, options, say);
+  if (witness && !answer.isWitness)
     throw new CommandError(
       'This machine is a member, but not a witness, because it had joined before. Set node.witness in its configuration, and restart it.',
     );
-  process.stdout.write(`${json ? JSON.stringify(answer, null, 2) : formatJoined(answer)}\n`);
+  printText(input, answer, `${formatJoined(answer)}\n`);
 }
 
 /** @param say receives each line of progress */
 export async function askToJoin(
   addresses: readonly string[],
-  options: Omit<JoinOptions, 'json'>,
+  options: JoinOptions,
   say: (line: string) => void,
 ): Promise<JoinAnswer> {
   const { agent, timeout } = options;

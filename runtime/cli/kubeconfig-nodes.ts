@@ -1,5 +1,5 @@
 /** Finds the addresses at which kubectl on this computer reaches the nodes of a cluster. */
-import net from 'node:net';
+
 import type { ClusterStatus } from '../admin/protocol.ts';
 import { isForwarded } from '../cluster/operator/forwarded-port.ts';
 import type { KubeconfigNode } from '../cluster/operator/kubeconfig.ts';
@@ -7,12 +7,11 @@ import type { Answerer, SessionOptions } from '../cluster/operator/session.ts';
 import { defaultPeerPort, parseEndpoint } from '../peers/address-book.ts';
 import { nodeAddresses, serverAddresses } from '../peers/node-addresses.ts';
 import { localClusterAt, type RunningCluster } from './clusters/running-clusters.ts';
+import { listens } from './listens.ts';
 import { ask, type Session } from './remote-session.ts';
 import { usageError } from './words/command-error.ts';
 
 const usualApiPort = 6443;
-/** The time limit for connecting to a node's API port. */
-const reachMilliseconds = 3_000;
 
 /** kubectl uses `floating`, or else the first node. */
 export async function findApiNodes(
@@ -102,17 +101,4 @@ async function findFloating(
     `${floating.name} does not answer from here, so kubectl gets a node’s address: see trivet status`,
   );
   return null;
-}
-
-function listens({ host, port }: KubeconfigNode): Promise<boolean> {
-  const socket = net.connect({ host, port, timeout: reachMilliseconds });
-  return new Promise((resolve) => {
-    const end = (answers: boolean): void => {
-      socket.destroy();
-      resolve(answers);
-    };
-    socket.once('connect', () => end(true));
-    socket.once('error', () => end(false));
-    socket.once('timeout', () => end(false));
-  });
 }

@@ -11,43 +11,27 @@ import { findApiNodes } from './kubeconfig-nodes.ts';
 import { askAccess, explainKey } from './operator-access.ts';
 import { openSession, type RemoteOptions } from './remote-session.ts';
 import { formatSeconds, readTtl } from './token.ts';
+import type { Input } from './words/command.ts';
 import { CommandError, usageError } from './words/command-error.ts';
 
-export interface KubeconfigOptions extends RemoteOptions {
-  readonly out: string | undefined;
-  readonly force: boolean;
-  /** Add the cluster to the kubeconfig that kubectl uses. */
-  readonly isMerged: boolean;
-  /** The port of the Kubernetes API on the nodes. */
-  readonly apiPort: number;
-  /** The colleague who gets access; undefined for the operator. */
-  readonly user: string | undefined;
-  /** The ClusterRole that the colleague gets. */
-  readonly role: string;
-  /** The colleague whose access ends, or the ID of an operator's kubeconfig. */
-  readonly revoke: string | undefined;
-  /** The namespaces of the colleague's role. Default: the whole cluster. */
-  readonly namespaces?: readonly string[];
-  readonly allowsTakeover?: boolean;
-  readonly ttl?: string | undefined;
-  readonly isListing?: boolean;
-}
-
-export async function kubeconfigCommand(options: KubeconfigOptions): Promise<void> {
-  checkOptions(options);
-  const grant = readGrant(options);
-  const session = await openSession(options);
-  const { nodes, floating } = await findApiNodes(session, options.apiPort);
-  const { revoke, isListing } = options;
+export async function kubeconfigCommand(remote: RemoteOptions | null, input: Input): Promise<void> {
+  if (remote === null) throw usageError('kubeconfig needs --server ADDRESS, a node of the cluster.');
+  const apiPort = input.count('apiPort', 1);
+  if (apiPort > 65_535) throw usageError(`--api-port ${apiPort}: a port is a number from 1 to 65535.`);
+  checkOptions(input);
+  const grant = readGrant(input);
+  const session = await openSession(remote);
+  const { nodes, floating } = await findApiNodes(session, apiPort);
+  const [revoke, isListing] = [input.text('revoke'), input.flag('list')];
   const isOwn = grant === null && !isListing && revoke === undefined;
   const destination = path.basename(
-    options.out ?? (options.isMerged ? usualKubeconfig(process.env) : 'stdout'),
+    input.text('out') ?? (input.flag('merge') ? usualKubeconfig(process.env) : 'stdout'),
   );
   const { answerer, own } = await askAccess(session, isOwn ? destination : undefined);
   const cluster = session.local?.name ?? answerer.cluster;
   const node = floating ?? (nodes[0] as KubeconfigNode);
   const api = { node, ...own };
-  const agent = () => connectRemote(options);
+  const agent = () => connectRemote(remote);
   if (answerer.role !== undefined && !isOwn)
     throw new CommandError(
       `Only full operators manage users and kubeconfigs, and your key has the role ${answerer.role}.`,
@@ -61,9 +45,9 @@ export async function kubeconfigCommand(options: KubeconfigOptions): Promise<voi
   const access =
     grant === null
       ? own
-      : await grantColleague(api, agent, grant, options.allowsTakeover === true).catch(asCommandError);
+      : await grantColleague(api, agent, grant, input.flag('allowTakeover')).catch(asCommandError);
   const text = formatKubeconfig({ ...access, cluster, nodes, floating, namespace: grant?.namespaces[0] });
-  const file = save(text, options);
+  const file = save(text, input);
   const where = grant?.namespaces.length ? ` in ${grant.namespaces.join(', ')}` : '';
   const who =
     grant === null
@@ -75,17 +59,24 @@ export async function kubeconfigCommand(options: KubeconfigOptions): Promise<voi
   if (isOwn) for (const text of explainKey(own)) process.stderr.write(`trivet: ${text}\n`);
 }
 
-function readGrant({ user, role, namespaces = [], ttl }: KubeconfigOptions): ColleagueGrant | null {
+function readGrant(input: Input): ColleagueGrant | null {
+  const [user, ttl] = [input.text('user'), input.text('ttl')];
   if (user === undefined) return null;
   const validSeconds = readTtl(ttl ?? '365d');
   if (validSeconds < 600) throw usageError(`--ttl ${ttl}: it must be at least 10m.`);
-  return { name: user, role, namespaces, validSeconds };
+  return {
+    name: user,
+    role: input.text('role') ?? 'view',
+    namespaces: input.texts('namespace'),
+    validSeconds,
+  };
 }
 
-function checkOptions({ out, force, user, revoke }: KubeconfigOptions): void {
-  if (out !== undefined && !force && existsSync(out))
+function checkOptions(input: Input): void {
+  const out = input.text('out');
+  if (out !== undefined && !input.flag('force') && existsSync(out))
     throw usageError(`${out} exists: name another file with --out, or replace it with --force.`);
-  for (const name of [user, revoke]) {
+  for (const name of [input.text('user'), input.text('revoke')]) {
     if (name !== undefined && !colleagueName.test(name))
       throw usageError(
         `"${name}" is not possible as a name: it must be 1 to 63 lower-case letters, digits, dots or hyphens, and start and end with a letter or digit.`,
@@ -94,9 +85,10 @@ function checkOptions({ out, force, user, revoke }: KubeconfigOptions): void {
 }
 
 /** Returns the file that was written; null for standard output. */
-function save(text: string, { out, isMerged }: KubeconfigOptions): string | null {
+function save(text: string, input: Input): string | null {
+  const out = input.text('out');
   try {
-    if (isMerged) {
+    if (input.flag('merge')) {
       const file = usualKubeconfig(process.env);
       mergeKubeconfig(file, text);
       return file;

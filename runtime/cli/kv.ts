@@ -2,62 +2,42 @@
 
 import { isUtf8 } from 'node:buffer';
 import { readFileSync } from 'node:fs';
-import { type AdminClient, type AgentAddress, connectAdmin } from '../admin/client.ts';
+import type { AdminClient, AgentAddress } from '../admin/client.ts';
 import type { KeyEvent } from '../admin/protocol.ts';
 import { writeUnfiltered } from '../base/terminal-output.ts';
+import { openAgent } from './open-agent.ts';
+import type { Input } from './words/command.ts';
 import { CommandError, usageError } from './words/command-error.ts';
 
-export interface KvOptions {
-  readonly agent: AgentAddress;
-  readonly json: boolean;
-  /** Use all keys that start with KEY. */
-  readonly prefix: boolean;
-  /** Watch from this revision on. Default: from now on. */
-  readonly revision: number | undefined;
-}
-
-const operations: Record<
-  string,
-  (client: AdminClient, args: readonly string[], options: KvOptions) => Promise<void>
-> = {
+const operations: Record<string, (client: AdminClient, key: string, input: Input) => Promise<void>> = {
   get: getKeys,
   put: putKey,
   del: deleteKeys,
   watch: watchKeys,
 };
 
-/** Runs one operation. `args` are the words after its name. */
-export async function kvCommand(
-  operation: string,
-  args: readonly string[],
-  options: KvOptions,
-): Promise<void> {
+export async function kvCommand(agent: AgentAddress, input: Input): Promise<void> {
+  const [operation = '', ...args] = input.args;
+  // A wrong revision is a usage error, also if no agent answers.
+  input.countIfGiven('revision', 1);
   const run = Object.hasOwn(operations, operation) ? operations[operation] : undefined;
   if (!run) throw usageError(`kv has no operation "${operation}": use get, put, del or watch.`);
   const wanted = operation === 'put' ? ['KEY', 'VALUE'] : ['KEY'];
   if (args.length !== wanted.length) throw usageError(`Usage: trivet kv ${operation} ${wanted.join(' ')}`);
-  const client = await connectAdmin(options.agent);
-  try {
-    await run(client, args, options);
-  } finally {
-    client.close();
-  }
+  using client = await openAgent(agent);
+  await run(client, args[0]!, input);
 }
 
-async function getKeys(
-  client: AdminClient,
-  [key = '']: readonly string[],
-  options: KvOptions,
-): Promise<void> {
-  const { items, revision } = await client.request('kv.get', { key, prefix: options.prefix });
-  if (options.json) {
+async function getKeys(client: AdminClient, key: string, input: Input): Promise<void> {
+  const { items, revision } = await client.request('kv.get', { key, prefix: input.flag('prefix') });
+  if (input.flag('json')) {
     process.stdout.write(`${JSON.stringify({ revision, items }, null, 2)}\n`);
-  } else if (options.prefix) {
+  } else if (input.flag('prefix')) {
     for (const item of items) printStored(`${item.key}\n${item.value}\n`);
   } else if (items[0]) {
     printStored(`${items[0].value}\n`);
   }
-  if (!options.prefix && items.length === 0)
+  if (!input.flag('prefix') && items.length === 0)
     throw new CommandError(`There is no key "${key}" (revision ${revision}).`);
 }
 
@@ -67,15 +47,12 @@ function printStored(text: string): void {
   else writeUnfiltered(process.stdout, text);
 }
 
-async function putKey(
-  client: AdminClient,
-  [key = '', value = '']: readonly string[],
-  options: KvOptions,
-): Promise<void> {
+async function putKey(client: AdminClient, key: string, input: Input): Promise<void> {
+  const [, , value = ''] = input.args;
   // "-" reads the value from standard input, as other tools do.
   const content = value === '-' ? readText() : value;
   const result = await client.request('kv.put', { key, value: content });
-  process.stdout.write(options.json ? `${JSON.stringify(result)}\n` : `revision ${result.revision}\n`);
+  process.stdout.write(input.flag('json') ? `${JSON.stringify(result)}\n` : `revision ${result.revision}\n`);
 }
 
 function readText(): string {
@@ -86,27 +63,19 @@ function readText(): string {
   );
 }
 
-async function deleteKeys(
-  client: AdminClient,
-  [key = '']: readonly string[],
-  options: KvOptions,
-): Promise<void> {
-  const result = await client.request('kv.del', { key, prefix: options.prefix });
+async function deleteKeys(client: AdminClient, key: string, input: Input): Promise<void> {
+  const result = await client.request('kv.del', { key, prefix: input.flag('prefix') });
   const keys = `${result.deleted} key${result.deleted === 1 ? '' : 's'}`;
   process.stdout.write(
-    options.json ? `${JSON.stringify(result)}\n` : `deleted ${keys}, revision ${result.revision}\n`,
+    input.flag('json') ? `${JSON.stringify(result)}\n` : `deleted ${keys}, revision ${result.revision}\n`,
   );
 }
 
-async function watchKeys(
-  client: AdminClient,
-  [key = '']: readonly string[],
-  options: KvOptions,
-): Promise<void> {
+async function watchKeys(client: AdminClient, key: string, input: Input): Promise<void> {
   const onEvent = (event: KeyEvent): void => {
-    printStored(options.json ? `${JSON.stringify(event)}\n` : formatWatchEvent(event));
+    printStored(input.flag('json') ? `${JSON.stringify(event)}\n` : formatWatchEvent(event));
   };
-  const params = { key, prefix: options.prefix, revision: options.revision };
+  const params = { key, prefix: input.flag('prefix'), revision: input.countIfGiven('revision', 1) };
   // Stop when the reader closes the pipe. Otherwise `kv watch … | head -1` would never end.
   const readerGone = new Promise<void>((resolve) => process.stdout.once('error', () => resolve()));
   await Promise.race([client.request('kv.watch', params, { timeoutMilliseconds: 0, onEvent }), readerGone]);

@@ -1,20 +1,19 @@
 /** `trivet licenses`: lists the components of the executable with their licences, and prints the texts. */
 import { getAsset } from 'node:sea';
+import { textOfLines } from '../base/terminal-output.ts';
 import { linkage } from '../base/version.ts';
 import { decodeNotices, type Notice, type Notices, noticesFile } from '../machine/licenses/notices.ts';
+import { alignColumns } from './align-columns.ts';
+import type { Input } from './words/command.ts';
 import { CommandError } from './words/command-error.ts';
 
-export interface LicensesOptions {
-  readonly all: boolean;
-  readonly json: boolean;
-}
-
 /**
- * With `name`, prints the licence texts of that component. With `all`, prints the texts of all components.
+ * With a name, prints the licence texts of that component. With `--all`, prints the texts of all components.
  * Otherwise prints the table of components.
  */
-export function licensesCommand(name: string | undefined, options: LicensesOptions): void {
-  process.stdout.write(formatLicenses(readNotices(), name, options));
+export function licensesCommand(input: Input): void {
+  const options = { all: input.flag('all'), json: input.flag('json') };
+  process.stdout.write(formatLicenses(readNotices(), input.args[0], options));
 }
 
 /**
@@ -24,7 +23,7 @@ export function licensesCommand(name: string | undefined, options: LicensesOptio
 export function formatLicenses(
   notices: Notices,
   name: string | undefined,
-  { all, json }: LicensesOptions,
+  { all, json }: { readonly all: boolean; readonly json: boolean },
 ): string {
   const chosen = name === undefined ? notices.components : findComponents(notices, name);
   const withText = all || name !== undefined;
@@ -62,7 +61,5 @@ function formatTable(components: readonly Notice[]): string {
     ['NAME', 'VERSION', 'LICENCE', 'FROM'],
     ...components.map(({ name, version, license, source }) => [name, version, license, source]),
   ];
-  const widths = [0, 1, 2].map((column) => Math.max(...rows.map((row) => row[column]!.length)));
-  const lines = rows.map((row) => row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join('  '));
-  return `${lines.map((line) => line.trimEnd()).join('\n')}\n`;
+  return textOfLines(alignColumns(rows));
 }

@@ -4,7 +4,9 @@
  */
 import { type AgentAddress, askAgent } from '../admin/client.ts';
 import type { ClusterStatus, EnrolmentAnswer } from '../admin/protocol.ts';
+import { alignColumns } from './align-columns.ts';
 import { type ClusterDescription, forwardedAddress } from './clusters/running-clusters.ts';
+import { printText } from './print.ts';
 import type { Input } from './words/command.ts';
 import { usageError } from './words/command-error.ts';
 
@@ -33,10 +35,7 @@ export async function nodesCommand(
   const enrolment = await askAgent(agent, 'nodes.enrolment', params);
   const { nodes } = await askAgent(agent, 'status');
   const shown = nodes.map((one) => ({ ...one, address: forwardedAddress(local, one.name) ?? one.address }));
-  const text = input.flag('json')
-    ? JSON.stringify({ nodes, enrolment }, null, 2)
-    : formatNodes(shown, enrolment);
-  process.stdout.write(`${text}\n`);
+  printText(input, { nodes, enrolment }, `${formatNodes(shown, enrolment)}\n`);
 }
 
 function isAction(action: string): action is Action {
@@ -53,7 +52,7 @@ export function formatNodes(nodes: ClusterStatus['nodes'], enrolment: EnrolmentA
       role,
       online ? 'online' : 'offline',
     ]),
-    ...(enrolment.retired ?? []).map(({ id, name, address }) => [name, id, address, 'retired']),
+    ...(enrolment.retired ?? []).map(({ id, name, address }) => [name, id, address, 'retired', '']),
     ...enrolment.applicants.map(({ id, name, address, serial, approved }) => [
       name,
       id,
@@ -62,16 +61,10 @@ export function formatNodes(nodes: ClusterStatus['nodes'], enrolment: EnrolmentA
       serial === null ? '' : `serial ${serial}`,
     ]),
   ];
-  const widths = [0, 1, 2, 3, 4].map((column) => Math.max(0, ...rows.map((row) => row[column]?.length ?? 0)));
-  const lines = rows.map((row) =>
-    row
-      .map((cell, i) => cell.padEnd(widths[i] ?? 0))
-      .join('  ')
-      .trimEnd(),
-  );
+
   const window =
     enrolment.closed === null
       ? `enrolment: open${enrolment.vouchers ? ' to machines with a voucher (trivet vouchers)' : ''}, ${enrolment.admitted} admitted (trivet nodes close)`
       : `enrolment: closed, because ${enrolment.closed} (to open it: trivet nodes open)`;
-  return [...lines, window].join('\n');
+  return [...alignColumns(rows), window].join('\n');
 }

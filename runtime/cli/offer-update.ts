@@ -10,63 +10,57 @@ import type { SystemStatus } from '../admin/protocol.ts';
 import { openRelay } from '../cluster/operator/session.ts';
 import { explainOtherKey } from '../machine/updates/encryption.ts';
 import { offerUpdate } from '../machine/updates/offered-update.ts';
-import { readUnverified } from '../machine/updates/open-update.ts';
 import { alpn } from '../peers/alpn.ts';
 import { awaitTrial } from './await-trial.ts';
 import { connectRemote } from './connect-remote.ts';
-import { followApplication } from './follow-update.ts';
+import { followApplication, tell } from './follow-update.ts';
 import { explain } from './remote-errors.ts';
 import { openSession, type RemoteOptions } from './remote-session.ts';
-import { requireStep } from './update-step.ts';
+import { peekUpdate, readPiece, requireStep } from './update-step.ts';
+import type { Input } from './words/command.ts';
 import { CommandError } from './words/command-error.ts';
 
-/** @param waitSeconds how long to wait for the end of the trial; null to return after the installation */
-export async function offerUpdateCommand(
-  file: string,
-  remote: RemoteOptions,
-  how: { readonly retry: boolean; readonly restart: boolean; readonly force: boolean },
-  waitSeconds: number | null = null,
-): Promise<void> {
-  const handle = await openUpdateFile(file);
+const trialLimitSeconds = 3_600;
+
+/** With `--wait`, returns only after the trial. */
+export async function offerUpdateCommand(file: string, remote: RemoteOptions, input: Input): Promise<void> {
+  await using handle = await openUpdateFile(file);
+  const { size } = await handle.stat();
+  const before = await askSystem(remote);
+  // Such a machine has no service that reads the update.
+  if (before === null)
+    throw new CommandError(
+      `${remote.server ?? remote.node ?? 'The machine'} does not run a Trivet image or package.`,
+    );
+  await requireUpdateKey(file, handle, before);
+  await requireStep(file, handle, () => connectRemote(remote));
+  const session = await openSession(remote);
+  const socket = await openRelay(alpn.update, session).catch((error: Error) => {
+    throw explain(error, session);
+  });
   try {
-    const { size } = await handle.stat();
-    const before = await askSystem(remote);
-    // Such a machine has no service that reads the update.
-    if (before === null)
-      throw new CommandError(
-        `${remote.server ?? remote.node ?? 'The machine'} does not run a Trivet image or package.`,
-      );
-    await requireUpdateKey(file, handle, before);
-    await requireStep(file, handle, () => connectRemote(remote));
-    const session = await openSession(remote);
-    const socket = await openRelay(alpn.update, session).catch((error: Error) => {
-      throw explain(error, session);
-    });
-    try {
-      const offer = { name: path.basename(file), sizeBytes: size, ...how };
-      const { ok, message } = await offerUpdate(
-        socket,
-        offer,
-        (at, length) => readPiece(handle, at, length),
-        tell,
-      );
-      if (!ok) throw new CommandError(message);
-      tell(message);
-    } finally {
-      socket.destroy();
-    }
-    if (waitSeconds === null) return;
-    const { name, version, slot } = await awaitTrial(before, () => askSystem(remote), {
-      limitSeconds: waitSeconds,
-    });
-    tell(`The machine runs version ${version} in slot ${slot}, whose system has passed its trial.`);
-    const agent = () => connectRemote(remote);
-    if (!(await servesKubernetes(agent))) return;
-    const ask = () => askAgent(agent, 'update.rollout', { action: 'status' });
-    await followApplication({ name, version, ask, tell, limitSeconds: waitSeconds });
+    const how = { retry: input.flag('retry'), restart: input.flag('restart'), force: input.flag('force') };
+    const offer = { name: path.basename(file), sizeBytes: size, ...how };
+    const { ok, message } = await offerUpdate(
+      socket,
+      offer,
+      (at, length) => readPiece(handle, at, length),
+      tell,
+    );
+    if (!ok) throw new CommandError(message);
+    tell(message);
   } finally {
-    await handle.close();
+    socket.destroy();
   }
+  if (!input.flag('wait')) return;
+  const { name, version, slot } = await awaitTrial(before, () => askSystem(remote), {
+    limitSeconds: trialLimitSeconds,
+  });
+  tell(`The machine runs version ${version} in slot ${slot}, whose system has passed its trial.`);
+  const agent = () => connectRemote(remote);
+  if (!(await servesKubernetes(agent))) return;
+  const ask = () => askAgent(agent, 'update.rollout', { action: 'status' });
+  await followApplication({ name, version, ask, tell, limitSeconds: trialLimitSeconds });
 }
 
 /** A machine without a cluster or without the API has no application. */
@@ -102,21 +96,7 @@ export async function requireUpdateKey(
   handle: FileHandle,
   system: SystemStatus | null,
 ): Promise<void> {
-  const source = {
-    read: (at: number, length: number) => readPiece(handle, at, length),
-    close: async () => {},
-  };
-  // The machine explains all other faults of the file.
-  const update = await readUnverified(source).catch(() => null);
+  const update = await peekUpdate(handle);
   const objection = system && explainOtherKey(update?.manifest.encryptedFor, system.keyFingerprint);
   if (objection) throw new CommandError(`The update ${file} was not installed. ${objection}`);
-}
-
-export async function readPiece(handle: FileHandle, offset: number, length: number): Promise<Buffer> {
-  const { buffer, bytesRead } = await handle.read(Buffer.allocUnsafe(length), 0, length, offset);
-  return buffer.subarray(0, bytesRead);
-}
-
-export function tell(sentence: string): void {
-  process.stdout.write(`trivet update: ${sentence}\n`);
 }

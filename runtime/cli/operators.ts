@@ -16,6 +16,7 @@ import { operatorSchema } from '../config/operators-schema.ts';
 import { operatorRoles } from '../config/team.ts';
 import { alignColumns } from './align-columns.ts';
 import { canAsk, confirm } from './ask-person.ts';
+import { printText } from './print.ts';
 import { readTtl } from './token.ts';
 import type { Input } from './words/command.ts';
 import { CommandError, usageError } from './words/command-error.ts';
@@ -29,8 +30,7 @@ export async function operatorsCommand(input: Input, agent: () => AgentAddress):
   const first = await askAgent(agent(), 'team', params);
   const { answer, failure } =
     params.action === 'remove' ? await settleIssued(input, agent, params, first) : { answer: first };
-  const text = input.flag('json') ? JSON.stringify(answer, null, 2) : formatOperators(answer);
-  process.stdout.write(`${text}\n`);
+  printText(input, answer, `${formatOperators(answer)}\n`);
   warnOfMembers(answer);
   if (failure !== undefined) throw new CommandError(failure);
   if (params.action === 'add' && params.role === 'full' && params.lifetime === undefined)
@@ -89,7 +89,7 @@ function printOwnKey(input: Input): void {
     const { publicKey, file, made } = provideOperatorKey(input.text('keys') ?? operatorDirectory());
     if (made) process.stderr.write(`trivet: created ${file}. Keep it secret, and pass on only this line:\n`);
     const shown = { key: publicKey, fingerprint: operatorFingerprint(publicKey) };
-    process.stdout.write(`${input.flag('json') ? JSON.stringify(shown, null, 2) : publicKey}\n`);
+    printText(input, shown, `${publicKey}\n`);
   } catch (error) {
     throw new CommandError(messageOf(error));
   }

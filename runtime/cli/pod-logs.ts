@@ -1,37 +1,34 @@
 /** `trivet logs pods` and `trivet logs pod`: the last logs of deleted pods. */
-import { type AdminClient, type AgentAddress, connectAdmin } from '../admin/client.ts';
+
+import type { AgentAddress } from '../admin/client.ts';
+import { askAgent } from '../admin/client.ts';
 import type { DeletedLog, DeletedPod } from '../components/deleted-pods/site-logs.ts';
 import { alignColumns } from './align-columns.ts';
+import type { Input } from './words/command.ts';
 import { CommandError, usageError } from './words/command-error.ts';
 
-export interface PodLogsOptions {
-  /** `NAME` or `NAMESPACE/NAME` of a pod or workload. Without it, the pods are listed. */
-  readonly pod: string | undefined;
-  readonly lines: number;
-  readonly previous: boolean;
-}
-
-export async function podLogsCommand(agent: AgentAddress, options: PodLogsOptions): Promise<void> {
-  if (options.pod !== undefined && !/^([a-z0-9-]+\/)?[a-z0-9.-]+$/.test(options.pod))
+/** @param pod `NAME` or `NAMESPACE/NAME` of a pod or workload. Without it, the pods are listed. */
+export async function podLogsCommand(
+  agent: AgentAddress,
+  pod: string | undefined,
+  input: Input,
+): Promise<void> {
+  if (pod !== undefined && !/^([a-z0-9-]+\/)?[a-z0-9.-]+$/.test(pod))
     throw usageError(
-      `logs pod ${JSON.stringify(options.pod)}: name a pod or workload as NAME or NAMESPACE/NAME. "trivet logs pods" lists them.`,
+      `logs pod ${JSON.stringify(pod)}: name a pod or workload as NAME or NAMESPACE/NAME. "trivet logs pods" lists them.`,
     );
-  const client = await connectAdmin(agent);
-  try {
-    const { text, warnings } = await ask(client, options);
-    process.stdout.write(text);
-    for (const warning of warnings) process.stderr.write(`trivet: warning: ${warning}\n`);
-  } finally {
-    client.close();
-  }
+  const { text, warnings } = await ask(agent, pod, input);
+  process.stdout.write(text);
+  for (const warning of warnings) process.stderr.write(`trivet: warning: ${warning}\n`);
 }
 
-async function ask(client: AdminClient, { pod, lines, previous }: PodLogsOptions) {
+async function ask(agent: AgentAddress, pod: string | undefined, input: Input) {
   if (pod === undefined) {
-    const { pods, warnings } = await client.request('deletedPods.list');
+    const { pods, warnings } = await askAgent(agent, 'deletedPods.list');
     return { text: formatPods(pods), warnings };
   }
-  const answer = await client.request('deletedPods.read', { pod, lines, previous });
+  const [lines, previous] = [input.count('lines', 0), input.flag('previous')];
+  const answer = await askAgent(agent, 'deletedPods.read', { pod, lines, previous });
   const { namespace, name } = answer.pod;
   if (answer.logs.length === 0)
     throw new CommandError(

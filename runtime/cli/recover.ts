@@ -5,13 +5,14 @@
 
 import { type AgentAddress, askAgent } from '../admin/client.ts';
 import type { RecoverAnswer } from '../admin/protocol.ts';
+import { printText } from './print.ts';
 import type { Input } from './words/command.ts';
 import { CommandError } from './words/command-error.ts';
 
 export async function recoverCommand(agent: AgentAddress, input: Input): Promise<void> {
   const params = { confirm: input.text('confirm') };
   const answer = await askAgent(agent, 'recover', params, { timeoutMilliseconds: 120_000 });
-  process.stdout.write(input.flag('json') ? `${JSON.stringify(answer, null, 2)}\n` : formatAnswer(answer));
+  printText(input, answer, formatAnswer(answer));
   if (!answer.done) {
     const { clusterName } = answer.plan;
     throw new CommandError(`Nothing was done. To go on, repeat the command with --confirm ${clusterName}`);

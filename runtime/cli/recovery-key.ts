@@ -9,20 +9,14 @@ import { operatorDirectory, operatorFingerprint, readOperatorKey } from '../clus
 import { makeRecoveryKey } from '../machine/recovery/make-key.ts';
 import { openSealedKey } from '../machine/recovery/sealed-key.ts';
 import { readDevice } from '../machine/updates/device.ts';
+import type { Input } from './words/command.ts';
 import { CommandError, usageError } from './words/command-error.ts';
-
-export interface RecoveryKeyOptions {
-  readonly make: boolean;
-  /** The directory of the operator's key. */
-  readonly keys: string | undefined;
-}
 
 const fileLimitBytes = 64 * 1024;
 
-export async function recoveryKeyCommand(
-  file: string | undefined,
-  { make, keys }: RecoveryKeyOptions,
-): Promise<void> {
+export async function recoveryKeyCommand(input: Input): Promise<void> {
+  const [file] = input.args;
+  const [make, keys] = [input.flag('make'), input.text('keys')];
   if (make !== (file === undefined) || (make && keys !== undefined))
     throw usageError(
       'Usage: trivet recovery-key FILE. The file is recovery/NAME.json on a machine’s boot partition.',

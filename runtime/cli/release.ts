@@ -4,18 +4,12 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { type AgentAddress, askAgent } from '../admin/client.ts';
 import { describeVerdict } from '../components/manifests/state/describe-verdict.ts';
 import type { ListReleases } from '../components/manifests/state/requests.ts';
+import { printText } from './print.ts';
+import type { Input } from './words/command.ts';
 import { CommandError } from './words/command-error.ts';
 
 const operations = ['rollback', 'accept', 'retry'] as const;
 type ReleaseOperation = (typeof operations)[number];
-
-interface ReleaseOptions {
-  readonly agent: AgentAddress;
-  readonly json: boolean;
-  readonly force: boolean;
-  readonly withData: boolean;
-  readonly confirm: string | undefined;
-}
 
 const limitSeconds = 240;
 
@@ -26,16 +20,18 @@ export function isReleaseOperation(operation: string): operation is ReleaseOpera
 /** Returns when the cluster has carried out the request. */
 export async function releaseCommand(
   action: ReleaseOperation,
-  list: string | undefined,
-  { agent, json, force, withData, confirm }: ReleaseOptions,
+  agent: AgentAddress,
+  input: Input,
 ): Promise<void> {
+  const confirm = input.text('confirm');
   const { lists, origin } = await askAgent(agent, 'update.release', {
-    action: withData ? (confirm ? 'rollback --with-data' : 'plan --with-data') : action,
+    action: input.flag('withData') ? (confirm ? 'rollback --with-data' : 'plan --with-data') : action,
     confirm,
-    list,
-    force,
+    list: input.args[1],
+    force: input.flag('force'),
   });
-  if (!json) process.stderr.write(`The request for ${origin} is stored. Waiting for the cluster.\n`);
+  if (!input.flag('json'))
+    process.stderr.write(`The request for ${origin} is stored. Waiting for the cluster.\n`);
   const done = await awaitRequest(agent, lists[0]?.list);
   const verdict = done.verdicts.find((one) => one.origin === origin);
   if (action === 'rollback' && (verdict?.outcome !== 'undone' || verdict.unrepaired))
@@ -55,7 +51,7 @@ export async function releaseCommand(
     action === 'retry'
       ? retried
       : `The site runs the application of ${done.applied}.${/released volumes/.test(verdict?.reason ?? '') ? ` ${verdict?.reason}` : ''}${restarts}`;
-  process.stdout.write(`${json ? JSON.stringify(done, null, 2) : text}\n`);
+  printText(input, done, `${text}\n`);
 }
 
 async function awaitRequest(agent: AgentAddress, name: string | undefined): Promise<ListReleases> {

@@ -164,7 +164,7 @@ export async function ask(
   }
 }
 
-function failureOf(error: Error, session: SessionOptions): Error {
+export function failureOf(error: Error, session: SessionOptions): Error {
   const explained = explain(error, session);
   return isTemporary(error) ? new AdminError('unreachable', explained.message) : explained;
 }

@@ -8,38 +8,23 @@ import { connectSession } from './connect-remote.ts';
 import { isTemporary } from './remote-errors.ts';
 import { ask, openSession, type RemoteOptions } from './remote-session.ts';
 import { withSinglePoints } from './single-points.ts';
-import { formatStatus } from './status.ts';
-import { CommandError } from './words/command-error.ts';
-
-export interface RemoteStatusOptions extends RemoteOptions {
-  readonly json: boolean;
-  readonly waitHa: boolean;
-  /** With `waitHa`: the time limit in seconds. */
-  readonly timeout: number;
-}
+import { formatStatus, reportStatus } from './status.ts';
+import type { Input } from './words/command.ts';
 
 const pauseMilliseconds = 1_000;
 /** A slow machine gets this many times as long for its own work as it has needed for an answer. */
 const restFactor = 2;
 
 /**
- * Prints the cluster's status and, without `json`, the key of the node that answered. With `waitHa`, first
+ * Prints the cluster's status and, without `--json`, the key of the node that answered. With `--wait-ha`, first
  * waits until the cluster is highly available, even if the node does not answer yet.
  */
-export async function remoteStatusCommand(options: RemoteStatusOptions): Promise<void> {
-  const { answerer, answer, session } = options.waitHa
-    ? await waitForHa(options, options.timeout)
-    : await askStatus(options);
+export async function remoteStatusCommand(remote: RemoteOptions, input: Input): Promise<void> {
+  const seconds = input.count('timeout', 1);
+  const { answerer, answer, session } = await waitForHa(remote, input.flag('waitHa') ? seconds : 0);
   const status = await withSinglePoints(answer as ClusterStatus, () => connectSession(session));
-  process.stdout.write(
-    options.json
-      ? `${JSON.stringify(status, null, 2)}\n`
-      : formatStatus(status, forwardedLeader(status, session.server)) + formatAnswerer(answerer),
-  );
-  if (options.waitHa && !status.highAvailability) {
-    const reason = status.reason ?? 'no reason known';
-    throw new CommandError(`Not highly available after ${options.timeout} s: ${reason}`);
-  }
+  const text = formatStatus(status, forwardedLeader(status, session.server));
+  reportStatus(input, status, text + formatAnswerer(answerer));
 }
 
 /**

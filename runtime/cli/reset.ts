@@ -3,8 +3,10 @@
  * the machine.
  */
 
-import { type AdminClient, type AgentAddress, connectAdmin } from '../admin/client.ts';
+import type { AdminClient, AgentAddress } from '../admin/client.ts';
 import type { ResetAnswer } from '../admin/protocol.ts';
+import { openAgent } from './open-agent.ts';
+import { printText } from './print.ts';
 import {
   canEvacuate,
   formatCosts,
@@ -25,40 +27,32 @@ export async function resetCommand(
 ): Promise<void> {
   const confirm = input.text('confirm') ?? null;
   const [loseVolumes, json] = [input.flag('loseVolumes'), input.flag('json')];
-  const client = await connectAdmin(agent);
-  try {
-    let answer = await client.request('system.reset');
-    const { name, volumes: onDisks = [] } = answer.plan;
-    if (confirm !== null && confirm !== name)
-      throw new CommandError(
-        `"${confirm}" is not the name of this machine, which is "${name}". Nothing was done.`,
-      );
-    const status = await client.request('status');
-    const known = await readCosts(client, status, name);
-    // Only the disks know the volumes that have no object.
-    const others = onDisks.filter(({ isClaimed }) => known === null || !isClaimed).map(({ title }) => title);
-    const withOthers = ({ lost, degraded }: VolumeCosts) => ({
-      lost: [...new Set([...lost, ...others])],
-      degraded,
-    });
-    const moving = known !== null && canEvacuate(status, name) ? [...known.lost, ...known.degraded] : [];
-    let volumes = withOthers(moving.length > 0 ? noCosts : (known ?? noCosts));
-    if (confirm !== null) {
-      requireConsent(name, volumes, { loseVolumes });
-      volumes = withOthers((await saveVolumes(client, status, name, { loseVolumes, json })) ?? noCosts);
-      await leave?.(client);
-      answer = await client.request('system.reset', { confirm });
-    }
-    process.stdout.write(
-      json
-        ? `${JSON.stringify({ ...answer, volumes, moving }, null, 2)}\n`
-        : formatReset(answer, volumes, moving),
+  using client = await openAgent(agent);
+  let answer = await client.request('system.reset');
+  const { name, volumes: onDisks = [] } = answer.plan;
+  if (confirm !== null && confirm !== name)
+    throw new CommandError(
+      `"${confirm}" is not the name of this machine, which is "${name}". Nothing was done.`,
     );
-    const words = `--confirm ${name}${volumes.lost.length > 0 ? ' --lose-volumes' : ''}`;
-    if (!answer.done) throw new CommandError(`Nothing was done. To go on, repeat the command with ${words}`);
-  } finally {
-    client.close();
+  const status = await client.request('status');
+  const known = await readCosts(client, status, name);
+  // Only the disks know the volumes that have no object.
+  const others = onDisks.filter(({ isClaimed }) => known === null || !isClaimed).map(({ title }) => title);
+  const withOthers = ({ lost, degraded }: VolumeCosts) => ({
+    lost: [...new Set([...lost, ...others])],
+    degraded,
+  });
+  const moving = known !== null && canEvacuate(status, name) ? [...known.lost, ...known.degraded] : [];
+  let volumes = withOthers(moving.length > 0 ? noCosts : (known ?? noCosts));
+  if (confirm !== null) {
+    requireConsent(name, volumes, { loseVolumes });
+    volumes = withOthers((await saveVolumes(client, status, name, { loseVolumes, json })) ?? noCosts);
+    await leave?.(client);
+    answer = await client.request('system.reset', { confirm });
   }
+  printText(input, { ...answer, volumes, moving }, formatReset(answer, volumes, moving));
+  const words = `--confirm ${name}${volumes.lost.length > 0 ? ' --lose-volumes' : ''}`;
+  if (!answer.done) throw new CommandError(`Nothing was done. To go on, repeat the command with ${words}`);
 }
 
 function formatReset({ done, plan }: ResetAnswer, volumes: VolumeCosts, moving: readonly string[]): string {

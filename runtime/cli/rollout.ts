@@ -3,17 +3,12 @@
 import { type AgentAddress, askAgent } from '../admin/client.ts';
 import type { RolloutAnswer } from '../admin/protocol.ts';
 import { describeVerdict } from '../components/manifests/state/describe-verdict.ts';
+import { printText } from './print.ts';
+import type { Input } from './words/command.ts';
 import { usageError } from './words/command-error.ts';
 
 export const rolloutOperations = ['now', 'pause', 'resume', 'pin', 'unpin'] as const;
 export type RolloutOperation = (typeof rolloutOperations)[number];
-
-export interface RolloutOptions {
-  readonly agent: AgentAddress;
-  readonly json: boolean;
-  /** Also install versions that have failed before. */
-  readonly retry: boolean;
-}
 
 export function isRolloutOperation(operation: string): operation is RolloutOperation {
   return (rolloutOperations as readonly string[]).includes(operation);
@@ -21,9 +16,10 @@ export function isRolloutOperation(operation: string): operation is RolloutOpera
 
 export async function rolloutCommand(
   operation: RolloutOperation,
-  version: string | undefined,
-  { agent, json, retry }: RolloutOptions,
+  agent: AgentAddress,
+  input: Input,
 ): Promise<void> {
+  const [, version] = input.args;
   if ((operation === 'pin') !== (version !== undefined))
     throw usageError(
       operation === 'pin' ? 'Usage: trivet update pin VERSION' : `Usage: trivet update ${operation}`,
@@ -31,11 +27,9 @@ export async function rolloutCommand(
   const params =
     operation === 'pin'
       ? { action: operation, version: version! }
-      : { action: operation, ...(operation === 'now' && { retry }) };
+      : { action: operation, ...(operation === 'now' && { retry: input.flag('retry') }) };
   const answer = await askAgent(agent, 'update.rollout', params);
-  process.stdout.write(
-    json ? `${JSON.stringify(answer, null, 2)}\n` : formatDone(operation, version, answer),
-  );
+  printText(input, answer, formatDone(operation, version, answer));
 }
 
 function formatDone(operation: RolloutOperation, version: string | undefined, answer: RolloutAnswer): string {

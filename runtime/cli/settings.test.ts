@@ -1,6 +1,7 @@
 import { rootCertificates } from 'node:tls';
 import t from 'tap';
 import { formatChange, formatSettings, readValue, settingsCommand } from './settings.ts';
+import { Input } from './words/command.ts';
 
 /** tap's types require an `Error` as the pattern. */
 const usage = (message: RegExp) => ({ exitCode: 2, message }) as object as Error;
@@ -35,11 +36,12 @@ t.test('readValue refuses settings that the cluster does not have, and wrong val
 });
 
 t.test('settingsCommand checks its arguments before it connects to the agent', async (t) => {
-  const options = { agent: '/nowhere', json: false };
-  await t.rejects(settingsCommand('set', ['roles.voters'], options), usage(/config set KEY VALUE/));
-  await t.rejects(settingsCommand('unset', [], options), usage(/config unset KEY/));
-  await t.rejects(settingsCommand('settings', ['x'], options), usage(/Usage: trivet config settings/));
-  await t.rejects(settingsCommand('settings', [], options), /No agent answers at \/nowhere/);
+  const run = (operation: 'set' | 'unset' | 'settings', words: string[]) =>
+    settingsCommand(operation, '/nowhere', new Input([operation, ...words], {}));
+  await t.rejects(run('set', ['roles.voters']), usage(/config set KEY VALUE/));
+  await t.rejects(run('unset', []), usage(/config unset KEY/));
+  await t.rejects(run('settings', ['x']), usage(/Usage: trivet config settings/));
+  await t.rejects(run('settings', []), /No agent answers at \/nowhere/);
 });
 
 t.test('formatChange and formatSettings say when a setting takes effect, or that none is set', async (t) => {

@@ -14,12 +14,9 @@ import { checkPartialConfig } from '../config/partial.ts';
 import { requireText } from '../config/read-yaml.ts';
 import { isCaFile } from '../config/registries-schema.ts';
 import { refuseText, YamlFaultsError } from '../config/yaml-faults.ts';
+import { printText } from './print.ts';
+import type { Input } from './words/command.ts';
 import { usageError } from './words/command-error.ts';
-
-export interface SettingsOptions {
-  readonly agent: AgentAddress;
-  readonly json: boolean;
-}
 
 const operations = {
   set: 'trivet config set KEY VALUE',
@@ -36,14 +33,15 @@ export function isSettingsOperation(operation: string | undefined): operation is
 
 export async function settingsCommand(
   operation: Operation,
-  words: readonly string[],
-  { agent, json }: SettingsOptions,
+  agent: AgentAddress,
+  input: Input,
 ): Promise<void> {
+  const words = input.args.slice(1);
   if (words.length !== wordCounts[operation]) throw usageError(`Usage: ${operations[operation]}`);
   const [key = '', written = ''] = words;
   const answer = await askAgent(agent, 'settings', paramsOf(operation, key, written));
   const text = operation === 'settings' ? formatSettings(answer) : formatChange(answer, key);
-  process.stdout.write(json ? `${JSON.stringify(answer, null, 2)}\n` : text);
+  printText(input, answer, text);
 }
 
 function paramsOf(operation: Operation, key: string, written: string): AdminParams<'settings'> {

@@ -1,50 +1,41 @@
 /** `trivet status`: prints the cluster's status as text or JSON. */
 
-import { type AdminClient, connectAdmin } from '../admin/client.ts';
+import type { AdminClient } from '../admin/client.ts';
 import type { ClusterStatus, NodeRole, NodeStatus } from '../admin/protocol.ts';
 import { trivetOf } from '../base/previous-version.ts';
 import { serverAddresses } from '../peers/node-addresses.ts';
+import { openAgent } from './open-agent.ts';
+import { printText } from './print.ts';
 import { formatProblems } from './problem-lines.ts';
 import { formatSinglePoints, type ShownStatus, withSinglePoints } from './single-points.ts';
 import { formatSystem } from './system-lines.ts';
+import type { Input } from './words/command.ts';
 import { CommandError } from './words/command-error.ts';
 
-export interface StatusOptions {
-  readonly socket: string;
-  readonly json: boolean;
-  readonly waitHa: boolean;
-  /** With `waitHa`: the time limit in seconds. */
-  readonly timeout: number;
-}
-
 /**
- * Prints the status. With `waitHa` it waits until the cluster is highly available, and fails after the time
+ * Prints the status. With `--wait-ha` it waits until the cluster is highly available, and fails after the time
  * limit.
  */
-export async function statusCommand(options: StatusOptions): Promise<void> {
-  const client = await connectAdmin(options.socket);
-  try {
-    const cluster = options.waitHa ? await waitForHa(client, options.timeout) : await fetchStatus(client);
-    const status = await withSinglePoints(cluster, async () => client);
-    process.stdout.write(options.json ? `${JSON.stringify(status, null, 2)}\n` : formatStatus(status));
-    if (options.waitHa && !status.highAvailability) {
-      throw new CommandError(
-        `Not highly available after ${options.timeout} s: ${status.reason ?? 'no reason known'}`,
-      );
-    }
-  } finally {
-    client.close();
-  }
+export async function statusCommand(socket: string, input: Input): Promise<void> {
+  const seconds = input.count('timeout', 1);
+  using client = await openAgent(socket);
+  const cluster = await waitForHa(client, input.flag('waitHa') ? seconds : 0);
+  const status = await withSinglePoints(cluster, async () => client);
+  reportStatus(input, status, formatStatus(status));
 }
 
-async function fetchStatus(client: AdminClient): Promise<ClusterStatus> {
-  return await client.request('status', { withLogs: true });
+/** Prints the status, and fails if `--wait-ha` has waited in vain. */
+export function reportStatus(input: Input, status: ShownStatus, text: string): void {
+  printText(input, status, text);
+  if (!input.flag('waitHa') || status.highAvailability) return;
+  const reason = status.reason ?? 'no reason known';
+  throw new CommandError(`Not highly available after ${input.count('timeout', 1)} s: ${reason}`);
 }
 
 async function waitForHa(client: AdminClient, seconds: number): Promise<ClusterStatus> {
   const deadline = performance.now() + seconds * 1000;
   for (;;) {
-    const status = await fetchStatus(client);
+    const status = await client.request('status', { withLogs: true });
     if (status.highAvailability || performance.now() >= deadline) return status;
     await new Promise((resolve) => setTimeout(resolve, 500));
   }

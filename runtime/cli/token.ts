@@ -3,12 +3,13 @@
 import { type AgentAddress, askAgent } from '../admin/client.ts';
 import type { AdminParams } from '../admin/methods.ts';
 import type { TokensAnswer } from '../admin/protocol.ts';
+import { printText } from './print.ts';
 import type { Input } from './words/command.ts';
 import { usageError } from './words/command-error.ts';
 
 export async function tokenCommand(agent: AgentAddress, input: Input): Promise<void> {
   const answer = await askAgent(agent, 'token', readParams(input));
-  process.stdout.write(`${input.flag('json') ? JSON.stringify(answer, null, 2) : formatAnswer(answer)}\n`);
+  printText(input, answer, `${formatAnswer(answer)}\n`);
 }
 
 function readParams(input: Input): AdminParams<'token'> {

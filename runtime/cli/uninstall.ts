@@ -4,7 +4,7 @@
  */
 
 import { existsSync } from 'node:fs';
-import { askAgent, connectAdmin } from '../admin/client.ts';
+import { askAgent } from '../admin/client.ts';
 import type { ClusterStatus } from '../admin/protocol.ts';
 import { addonUnits } from '../components/needs.ts';
 import { installPaths } from '../machine/install/paths.ts';
@@ -13,23 +13,15 @@ import { removeInstallation } from '../machine/install/remove-installation.ts';
 import { thisMachine } from '../machine/install/this-machine.ts';
 import { canAsk, confirm } from './ask-person.ts';
 import { removeFromCluster } from './leave.ts';
+import { openAgent } from './open-agent.ts';
+import { printText } from './print.ts';
 import { saveVolumes } from './volume-costs.ts';
+import type { Input } from './words/command.ts';
 import { CommandError, usageError } from './words/command-error.ts';
-
-export interface UninstallOptions {
-  /** Remove the machine from its cluster first. */
-  readonly leave: boolean;
-  readonly deleteData: boolean;
-  readonly keepData: boolean;
-  /** Never ask. */
-  readonly yes: boolean;
-  readonly json: boolean;
-}
 
 const socket = `${installPaths.runtime}/trivet.sock`;
 
-export async function uninstallCommand(options: UninstallOptions): Promise<void> {
-  const { json } = options;
+export async function uninstallCommand(input: Input): Promise<void> {
   const machine = thisMachine();
   if (existsSync(machine.at(installPaths.imageFacts)))
     throw new CommandError('This machine runs an image of Trivet. For a factory reset: trivet reset');
@@ -38,34 +30,21 @@ export async function uninstallCommand(options: UninstallOptions): Promise<void>
   if (record === null)
     throw new CommandError(`Trivet is not installed on this machine: there is no ${installPaths.record}.`);
   const status = await askAgent(socket, 'status').catch(() => null);
-  const deleteData = await decideData(options, existsSync(machine.at(installPaths.data)));
+  const deleteData = await decideData(input, existsSync(machine.at(installPaths.data)));
   const isMember = status?.self.state === 'member' && status.nodes.length > 1;
-  const leaves = isMember && (await decideLeaving(options, status));
-  if (isMember && (leaves || deleteData)) await depart(status, { leaves, deleteData, json });
+  const leaves = isMember && (await decideLeaving(input, status));
+  if (isMember && (leaves || deleteData)) {
+    using client = await openAgent(socket);
+    const departure = { loseVolumes: deleteData, json: input.flag('json'), consent: 'use --delete-data' };
+    await saveVolumes(client, status, status.self.name, departure);
+    if (leaves) await removeFromCluster(client);
+  }
   const problems = removeInstallation(machine, record, { deleteData, addonUnits });
   if (problems.length > 0)
     throw new CommandError(`${problems.join('\n')}\nRepeat the command to remove the rest.`);
   const advice = isMember && !leaves ? adviseRemoval(status) : null;
   const kept = deleteData || !existsSync(machine.at(installPaths.data)) ? null : installPaths.data;
-  if (json) process.stdout.write(`${JSON.stringify({ removed: true, kept, advice }, null, 2)}\n`);
-  else process.stdout.write(format(kept, advice));
-}
-
-async function depart(
-  status: ClusterStatus,
-  { leaves, deleteData, json }: Readonly<Record<'leaves' | 'deleteData' | 'json', boolean>>,
-): Promise<void> {
-  const client = await connectAdmin(socket);
-  try {
-    await saveVolumes(client, status, status.self.name, {
-      loseVolumes: deleteData,
-      json,
-      consent: 'use --delete-data',
-    });
-    if (leaves) await removeFromCluster(client);
-  } finally {
-    client.close();
-  }
+  printText(input, { removed: true, kept, advice }, format(kept, advice));
 }
 
 function format(kept: string | null, advice: string | null): string {
@@ -76,12 +55,10 @@ function format(kept: string | null, advice: string | null): string {
   return `Trivet was removed from this machine.${data}\n${advice === null ? '' : `${advice}\n`}`;
 }
 
-async function decideData(
-  { deleteData, keepData, yes }: UninstallOptions,
-  hasData: boolean,
-): Promise<boolean> {
-  if (deleteData || keepData || !hasData) return deleteData;
-  if (yes || !canAsk())
+async function decideData(input: Input, hasData: boolean): Promise<boolean> {
+  if (input.flag('deleteData')) return true;
+  if (input.flag('keepData') || !hasData) return false;
+  if (input.flag('yes') || !canAsk())
     throw usageError(
       `Add --delete-data or --keep-data: ${installPaths.data} has this node's data. Nothing was removed.`,
     );
@@ -90,11 +67,8 @@ async function decideData(
   );
 }
 
-async function decideLeaving(
-  { leave, yes }: UninstallOptions,
-  { self, clusterName }: ClusterStatus,
-): Promise<boolean> {
-  if (leave || yes || !canAsk()) return leave;
+async function decideLeaving(input: Input, { self, clusterName }: ClusterStatus): Promise<boolean> {
+  if (input.flag('leave') || input.flag('yes') || !canAsk()) return input.flag('leave');
   return await confirm(`${self.name} is a member of ${clusterName}. Remove it from the cluster, too?`);
 }
 

@@ -10,9 +10,10 @@ import {
   isAdminError,
 } from '../admin/client.ts';
 import { updatePieceBytes } from '../admin/updates.ts';
-import { followCluster } from './follow-update.ts';
-import { openUpdateFile, readPiece, requireUpdateKey, tell } from './offer-update.ts';
-import { requireStep } from './update-step.ts';
+import { followCluster, tell } from './follow-update.ts';
+import { openUpdateFile, requireUpdateKey } from './offer-update.ts';
+import { openAgent } from './open-agent.ts';
+import { readPiece, requireStep } from './update-step.ts';
 import { CommandError } from './words/command-error.ts';
 
 /** A slow machine needs minutes to hash and sync a large file. */
@@ -49,25 +50,20 @@ async function upload(handle: FileHandle, agent: AgentAddress, retry: boolean): 
   const hash = createHash('sha256');
   for (let offset = 0; offset < sizeBytes; offset += updatePieceBytes) hash.update(await pieceAt(offset));
   const sha256 = hash.digest('hex');
-  const client = await connectAdmin(agent);
-  try {
-    const head = (await pieceAt(0)).toString('base64');
-    const { version, presentBytes } = await client.request(
-      'update.begin',
-      { sha256, sizeBytes, head, retry },
-      patience,
-    );
-    for (let offset = presentBytes, told = -1; offset < sizeBytes; offset += updatePieceBytes) {
-      const percent = 20 * Math.floor((5 * offset) / sizeBytes);
-      if (percent > told)
-        tell(`Sending version ${version}: ${percent}% of ${Math.ceil(sizeBytes / 1e6)} MB.`);
-      told = percent;
-      const data = (await pieceAt(offset)).toString('base64');
-      await client.request('update.piece', { sha256, offset, data }, patience);
-    }
-    await client.request('update.offer', { sha256 }, patience);
-    return version;
-  } finally {
-    client.close();
+  using client = await openAgent(agent);
+  const head = (await pieceAt(0)).toString('base64');
+  const { version, presentBytes } = await client.request(
+    'update.begin',
+    { sha256, sizeBytes, head, retry },
+    patience,
+  );
+  for (let offset = presentBytes, told = -1; offset < sizeBytes; offset += updatePieceBytes) {
+    const percent = 20 * Math.floor((5 * offset) / sizeBytes);
+    if (percent > told) tell(`Sending version ${version}: ${percent}% of ${Math.ceil(sizeBytes / 1e6)} MB.`);
+    told = percent;
+    const data = (await pieceAt(offset)).toString('base64');
+    await client.request('update.piece', { sha256, offset, data }, patience);
   }
+  await client.request('update.offer', { sha256 }, patience);
+  return version;
 }

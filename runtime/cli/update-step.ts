@@ -10,11 +10,7 @@ import { CommandError } from './words/command-error.ts';
 
 /** Rejects with `CommandError`. */
 export async function requireStep(file: string, handle: FileHandle, agent: AgentAddress): Promise<void> {
-  const read = async (offset: number, length: number): Promise<Buffer> => {
-    const { buffer, bytesRead } = await handle.read(Buffer.allocUnsafe(length), 0, length, offset);
-    return buffer.subarray(0, bytesRead);
-  };
-  const update = await readUnverified({ read, close: async () => {} }).catch(() => null);
+  const update = await peekUpdate(handle);
   // This part shows that the update is newer than the previous version, also in a patch or an encrypted file.
   if (!update?.manifest.parts.some(isCopiesPart)) return;
   // The update may be the repair of an agent that cannot answer.
@@ -28,4 +24,15 @@ export async function requireStep(file: string, handle: FileHandle, agent: Agent
   throw new CommandError(
     `The update ${file} was not installed. This site runs a Trivet before ${previousVersion}. First install a version that was built with Trivet ${previousVersion} on all of its machines (docs/upgrading.md).`,
   );
+}
+
+/** Returns null for a faulty file, because the machine explains its faults. */
+export function peekUpdate(handle: FileHandle) {
+  const read = (offset: number, length: number) => readPiece(handle, offset, length);
+  return readUnverified({ read, close: async () => {} }).catch(() => null);
+}
+
+export async function readPiece(handle: FileHandle, offset: number, length: number): Promise<Buffer> {
+  const { buffer, bytesRead } = await handle.read(Buffer.allocUnsafe(length), 0, length, offset);
+  return buffer.subarray(0, bytesRead);
 }

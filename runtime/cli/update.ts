@@ -7,7 +7,7 @@ import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
-import { type AgentAddress, askAgent as askAgentOnce, connectAdmin } from '../admin/client.ts';
+import { type AgentAddress, askAgent as askAgentOnce, isAdminError } from '../admin/client.ts';
 import type { RolloutAnswer, SystemStatus } from '../admin/protocol.ts';
 import { stopPodsFirst } from '../admin/stop-pods.ts';
 import { packageDirectory } from '../base/package-version.ts';
@@ -37,22 +37,15 @@ import type { SignedDocument } from '../machine/updates/source/signed-document.t
 import { readSystemStatus } from '../machine/updates/status.ts';
 import type { UpdateSource } from '../machine/updates/update-file.ts';
 import { correctUBoot } from '../migrations/machine/correct-u-boot.ts';
+import { tell } from './follow-update.ts';
+import { printText } from './print.ts';
 import { readReleases } from './release.ts';
 import { formatRollout } from './rollout.ts';
 import { formatSystem } from './system-lines.ts';
 import { announceRetry, prepareRestart } from './update-restart.ts';
 import { answerSlotRequest } from './update-slots.ts';
+import type { Input } from './words/command.ts';
 import { CommandError, usageError } from './words/command-error.ts';
-
-export interface UpdateOptions {
-  readonly agent: AgentAddress;
-  readonly json: boolean;
-  readonly retry: boolean;
-  /** Restart at once to start the new version. */
-  readonly restart: boolean;
-  /** Restart even if that stops the cluster or a volume. */
-  readonly force: boolean;
-}
 
 /** An update to install. */
 interface Order {
@@ -77,19 +70,21 @@ const secondProbeMilliseconds = 5_000;
 const unknownReleases = 'The releases of the application cannot be read now: see trivet status.';
 
 /** Works on this machine. For another machine, see `offer-update.ts`. */
-export async function updateCommand(
-  operation: string,
-  file: string | undefined,
-  options: UpdateOptions,
-): Promise<void> {
-  const socket = typeof options.agent === 'string' ? options.agent : ownSocket;
+export async function updateCommand(agent: AgentAddress, input: Input): Promise<void> {
+  const [operation = '', file] = input.args;
+  const socket = typeof agent === 'string' ? agent : ownSocket;
   switch (operation) {
     case 'install': {
       const name = file ?? `/dev/disk/by-partlabel/${updatePartitionName}`;
-      const version = await install({ place: name, name, retry: options.retry, tell }, socket);
-      if (version === null || !options.restart) return;
-      await prepareRestart(socket, { ...options, version, isUnattended: file === undefined, tell });
-      return restart(socket, tell);
+      const version = await install({ place: name, name, retry: input.flag('retry'), tell }, socket);
+      if (version === null || !input.flag('restart')) return;
+      await prepareRestart(socket, {
+        force: input.flag('force'),
+        version,
+        isUnattended: file === undefined,
+        tell,
+      });
+      return restart(socket);
     }
     case 'receive':
       return receive();
@@ -97,10 +92,10 @@ export async function updateCommand(
       const version = await answerSlotRequest(() => noteCondition(readDevice().paths, socket));
       if (version === undefined) return;
       await prepareRestart(socket, { version, force: false, isUnattended: true, tell });
-      return restart(socket, tell);
+      return restart(socket);
     }
     case 'status':
-      return showStatus(options);
+      return showStatus(agent, input);
     case 'confirm':
       return confirm(socket);
     case 'start':
@@ -121,16 +116,8 @@ export async function updateCommand(
  */
 async function receive(): Promise<void> {
   const offered = await OfferedUpdate.receive(new Socket({ fd: 0, readable: true, writable: true }));
-  const {
-    name,
-    retry,
-    roots,
-    back,
-    arming,
-    isStaged,
-    force = false,
-    restart: isRestartWanted,
-  } = offered.offer;
+  const { offer } = offered;
+  const { name, retry, roots, back, arming, isStaged, force = false } = offer;
   const tellBoth = (sentence: string): void => {
     tell(sentence);
     offered.tell(sentence);
@@ -145,13 +132,13 @@ async function receive(): Promise<void> {
         { place: offered, name, retry, roots, isStaged, tell: tellBoth },
         ownSocket,
       );
-      willRestart = version !== null && isRestartWanted;
+      willRestart = version !== null && offer.restart;
       if (version !== null && willRestart)
         await prepareRestart(ownSocket, { version, force, isUnattended: false, tell: tellBoth });
       if (willRestart && !force) await noteContacts();
     }
     await offered.end(true, willRestart ? restartSentence : 'The machine does not restart now.');
-    if (willRestart) await restart(ownSocket, tell);
+    if (willRestart) await restart(ownSocket);
   } catch (error) {
     await offered.end(false, (error as Error).message);
     throw error;
@@ -243,8 +230,8 @@ function messageOf({ kind, version }: InstallOutcome): string {
 }
 
 /** Restarts the machine in the regular way, so that the agent can hand over its leadership. */
-async function restart(socket: string, say: (sentence: string) => void): Promise<void> {
-  say(restartSentence);
+async function restart(socket: string): Promise<void> {
+  tell(restartSentence);
   if (packageDirectory !== null) {
     writeFileSync(packageRestartRequest, '');
     return;
@@ -254,7 +241,7 @@ async function restart(socket: string, say: (sentence: string) => void): Promise
   if (run.status !== 0) throw new CommandError(`The machine cannot be restarted: ${run.stderr?.trim()}`);
 }
 
-async function showStatus({ agent, json }: UpdateOptions): Promise<void> {
+async function showStatus(agent: AgentAddress, input: Input): Promise<void> {
   const system = await askSystem(agent);
   const [releases, cluster] = await Promise.all([readReleases(agent), system && askRollout(agent)]);
   if (system === null && !releases?.length)
@@ -270,14 +257,8 @@ async function showStatus({ agent, json }: UpdateOptions): Promise<void> {
       .filter(({ list }) => list !== 'image' || cluster === null)
       .flatMap(({ verdicts }) => verdicts.map(describeVerdict)),
   ];
-  const text = json
-    ? JSON.stringify(
-        { ...system, cluster, releases: releases ?? [], areReleasesKnown: releases !== null },
-        null,
-        2,
-      )
-    : lines.join('\n');
-  process.stdout.write(`${text}\n`);
+  const json = { ...system, cluster, releases: releases ?? [], areReleasesKnown: releases !== null };
+  printText(input, json, `${lines.join('\n')}\n`);
 }
 
 /** Returns null if the agent does not answer. */
@@ -290,16 +271,11 @@ async function askRollout(agent: AgentAddress): Promise<RolloutAnswer | null> {
  * agent answers, reads the files, but only if this machine runs a Trivet image.
  */
 async function askSystem(agent: AgentAddress): Promise<SystemStatus | null> {
-  const client = await connectAdmin(agent).catch((error: Error) => error);
-  if (client instanceof Error) {
-    if (typeof agent !== 'string' || readImageFacts() === null) throw client;
+  return await askAgentOnce(agent, 'update.status').catch((error: unknown) => {
+    const isUnreachable = isAdminError(error) && error.code === 'unreachable';
+    if (!isUnreachable || typeof agent !== 'string' || readImageFacts() === null) throw error;
     return readSystemStatus();
-  }
-  try {
-    return await client.request('update.status');
-  } finally {
-    client.close();
-  }
+  });
 }
 
 async function confirm(socket: string): Promise<void> {
@@ -320,8 +296,4 @@ async function updateLoader(): Promise<void> {
   if (outcome === null) return;
   if (!outcome.ok) throw new CommandError(outcome.message);
   tell(outcome.message);
-}
-
-function tell(sentence: string): void {
-  process.stdout.write(`trivet update: ${sentence}\n`);
 }

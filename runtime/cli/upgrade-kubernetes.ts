@@ -3,8 +3,8 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { askAgent } from '../admin/client.ts';
 import type { UpgradeCheck } from '../agent/api/upgrade-check.ts';
-import { textOfLines } from '../base/terminal-output.ts';
 import { agentOf } from './commands/reach-node.ts';
+import { print } from './print.ts';
 import type { Input } from './words/command.ts';
 import { CommandError, usageError } from './words/command-error.ts';
 
@@ -18,8 +18,7 @@ export async function upgradeKubernetes(input: Input): Promise<void> {
     throw usageError(`This cluster is named ${clusterName}: use --confirm ${clusterName}`);
   const check = await askAgent(agent, 'kubernetes.check', {}, { timeoutMilliseconds: 300_000 });
   const { current, newest } = check;
-  const lines = input.flag('json') ? JSON.stringify(check, null, 2).split('\n') : describe(check);
-  process.stdout.write(textOfLines(lines));
+  print(input, check, describe(check));
   if (current === newest) return;
   if (confirm === undefined)
     throw new CommandError(

@@ -4,10 +4,12 @@
  */
 
 import { readFileSync, statSync } from 'node:fs';
-import { type AgentAddress, connectAdmin } from '../admin/client.ts';
+import type { AgentAddress } from '../admin/client.ts';
+import { askAgent } from '../admin/client.ts';
 import type { AdminParams } from '../admin/methods.ts';
 import type { VouchersAnswer } from '../admin/protocol.ts';
 import { voucherIdPattern } from '../cluster/vouchers/format/voucher-id.ts';
+import { printText } from './print.ts';
 import type { Input } from './words/command.ts';
 import { CommandError, usageError } from './words/command-error.ts';
 
@@ -30,15 +32,8 @@ export async function vouchersCommand(agent: AgentAddress, input: Input): Promis
   const [action = 'list', word] = input.args;
   const params = readParams(action, word);
   const limit = action === 'claim' ? { timeoutMilliseconds: claimMilliseconds } : {};
-  const client = await connectAdmin(agent);
-  try {
-    const answer = await client.request('vouchers', params, limit);
-    process.stdout.write(
-      `${input.flag('json') ? JSON.stringify(answer, null, 2) : formatVouchers(answer)}\n`,
-    );
-  } finally {
-    client.close();
-  }
+  const answer = await askAgent(agent, 'vouchers', params, limit);
+  printText(input, answer, `${formatVouchers(answer)}\n`);
 }
 
 function readParams(action: string, word: string | undefined): AdminParams<'vouchers'> {

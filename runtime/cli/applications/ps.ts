@@ -1,5 +1,5 @@
 /** `trivet ps`: a row for each container of the services. */
-import { textOfLines } from '../../base/terminal-output.ts';
+
 import type { ApiAccess } from '../../cluster/operator/api-request.ts';
 import { hasEnded } from '../../components/problems/application-problems.ts';
 import type { Service as Network, Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
@@ -8,13 +8,15 @@ import { resources } from '../../kubernetes/client/object-ref.ts';
 import { replicasOf } from '../../kubernetes/controllers/writers/claim-use.ts';
 import { portRangesOf } from '../../kubernetes/network/services/port-ranges.ts';
 import { alignColumns } from '../align-columns.ts';
+import { print } from '../print.ts';
+import type { Input } from '../words/command.ts';
 import { findServices, listOf, type Service } from './find-services.ts';
 import { describeState, listPods, oneOffPodsOf, podsOf, statusIn } from './service-pods.ts';
 
 const maxShownPorts = 8;
 
-export async function psCommand(api: ApiAccess, names: readonly string[], json: boolean): Promise<void> {
-  const services = await findServices(api, names);
+export async function psCommand(api: ApiAccess, input: Input): Promise<void> {
+  const services = await findServices(api, input.args);
   const [pods, networks] = [await listPods(api, services), await listOf(api, resources.services)];
   const rows = services.flatMap((service) => rowsOf(service, pods, networks));
   const cells = rows.map((row) => [
@@ -24,9 +26,8 @@ export async function psCommand(api: ApiAccess, names: readonly string[], json: 
     String(row.restarts ?? ''),
     [...row.ports.slice(0, maxShownPorts), ...(row.ports.length > maxShownPorts ? ['…'] : [])].join(', '),
   ]);
-  const table = textOfLines(alignColumns([['SERVICE', 'STATE', 'MACHINE', 'RESTARTS', 'PORTS'], ...cells]));
-  if (json) process.stdout.write(`${JSON.stringify(rows, null, 2)}\n`);
-  else process.stdout.write(rows.length > 0 ? table : 'The cluster has no services.\n');
+  const table = alignColumns([['SERVICE', 'STATE', 'MACHINE', 'RESTARTS', 'PORTS'], ...cells]);
+  print(input, rows, rows.length > 0 ? table : ['The cluster has no services.']);
 }
 
 export function rowsOf(service: Service, all: readonly Pod[], networks: readonly Network[]) {

@@ -1,5 +1,6 @@
 /** The connection for requests that can take hours. */
-import { type AdminClient, type AgentAddress, connectAdmin } from '../../admin/client.ts';
+import type { AdminClient, AgentAddress } from '../../admin/client.ts';
+import { openAgent } from '../open-agent.ts';
 
 export const noLimit = { timeoutMilliseconds: 0 };
 const pingMilliseconds = 20_000;
@@ -9,12 +10,9 @@ export async function withAgent<Result>(
   agent: AgentAddress,
   work: (client: AdminClient) => Promise<Result>,
 ): Promise<Result> {
-  const client = await connectAdmin(agent);
+  using client = await openAgent(agent);
   const ping = () => client.request('ping', {}, { timeoutMilliseconds: 300_000 }).catch(() => client.close());
   using _pinging = setInterval(ping, pingMilliseconds);
-  try {
-    return await work(client);
-  } finally {
-    client.close();
-  }
+
+  return await work(client);
 }

@@ -25,7 +25,7 @@ import { localClusterBehind, remoteOf } from '../commands/reach-node.ts';
 import type { Input } from '../words/command.ts';
 import { CommandError, usageError } from '../words/command-error.ts';
 import { withAgent } from './connection.ts';
-import { readOption } from './open-repository.ts';
+import { readOption, readSecret } from './open-repository.ts';
 
 interface Encryption {
   readonly header: BackupHeader;
@@ -36,7 +36,7 @@ interface Encryption {
 
 /** Returns null without the options that replace the operators' keys. */
 export function recipientsOf(input: Input): AgeKeys | null {
-  const passphrase = readOption(input, 'passphraseFile');
+  const passphrase = readSecret(input, 'passphraseFile');
   const keys = input.texts('encryptTo').map((text) => text.toLowerCase());
   if (!keys.every((key) => succeeds(() => new Encrypter().addRecipient(key))))
     throw usageError(
@@ -103,7 +103,7 @@ function ownKeyOf(input: Input, clusterName: string): FileRecipients {
 
 /** Without options, every operator's key on this computer is tried. */
 export function identitiesOf(input: Input, agent: () => AgentAddress): ReadingKeys {
-  const passphrase = readOption(input, 'passphraseFile');
+  const passphrase = readSecret(input, 'passphraseFile');
   const text = readOption(input, 'identity');
   const keys = text
     .toUpperCase()

@@ -3,11 +3,12 @@ import { type AdminClient, type AgentAddress, isAdminError } from '../../admin/c
 import { faultsOf, megabytes } from '../../cluster/backup/manifest.ts';
 import type { StoredBackup } from '../../cluster/backup/repository.ts';
 import { alignColumns } from '../align-columns.ts';
+import { print } from '../print.ts';
 import type { Input } from '../words/command.ts';
 import { CommandError, usageError } from '../words/command-error.ts';
 import { noLimit, withAgent } from './connection.ts';
 import { openCopies, readGivenFile, repositoryOf, withPassword } from './open-repository.ts';
-import { manifestLines, print, releaseLines } from './report.ts';
+import { manifestLines, releaseLines } from './report.ts';
 
 const operations: Readonly<Record<string, (client: AdminClient, input: Input, id: string) => Promise<void>>> =
   {

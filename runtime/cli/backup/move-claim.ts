@@ -2,10 +2,11 @@
 
 import type { AgentAddress } from '../../admin/client.ts';
 import type { Destination } from '../../cluster/backup/methods.ts';
+import { print } from '../print.ts';
 import type { Input } from '../words/command.ts';
 import { usageError } from '../words/command-error.ts';
 import { noLimit, withAgent } from './connection.ts';
-import { print, stepPrinter } from './report.ts';
+import { stepPrinter } from './report.ts';
 
 export async function moveCommand(agent: () => AgentAddress, input: Input): Promise<void> {
   const claim = claimIn(input);

@@ -13,6 +13,7 @@ import {
   parseDisk,
   validateRepository,
 } from '../../components/backup/addon/declaration.ts';
+import { decodeText } from '../../config/decode-text.ts';
 import { readAwsProfile } from '../aws-profile.ts';
 import { localClusterOf, remoteOf } from '../commands/reach-node.ts';
 import type { Input } from '../words/command.ts';
@@ -22,7 +23,7 @@ import { noLimit } from './connection.ts';
 /** Returns null without `--from`. */
 export function repositoryOf(input: Input, environment = process.env): Repository | null {
   const from = input.text('from');
-  const [password, ca] = [readOption(input, 'passwordFile'), readOption(input, 'caFile')];
+  const [password, ca] = [readSecret(input, 'passwordFile'), readOption(input, 'caFile')];
   if (from === undefined) return null;
   const disk = parseDisk(from.startsWith('/') ? `here:${from}` : from);
   if (disk !== null) return repositorySchema.parse({ address: `:${disk.directory}`, password });
@@ -71,12 +72,24 @@ export function readOption(input: Input, name: string): string {
   return file === undefined ? '' : readGivenFile(file);
 }
 
-export function readGivenFile(file: string): string {
+/** Takes any bytes as UTF-8, because existing backups were encrypted with the result. */
+export function readSecret(input: Input, name: string): string {
+  const file = input.text(name);
+  return file === undefined ? '' : readGivenFile(file, (bytes) => bytes.toString('utf8'));
+}
+
+export function readGivenFile(file: string, decode = decodeSaved): string {
   try {
-    const text = readFileSync(file, 'utf8').trim();
+    const text = decode(readFileSync(file)).trim();
     if (text === '') throw new Error('it is empty');
     return text;
   } catch (error) {
     throw usageError(`${file} cannot be used: ${messageOf(error)}.`);
   }
+}
+
+function decodeSaved(bytes: Buffer): string {
+  const decoded = decodeText(bytes);
+  if (decoded.kind === 'text') return decoded.text;
+  throw new Error(decoded.problem);
 }

@@ -1,7 +1,7 @@
 /** Describes a backup: what it contains, and what it leaves out. */
 
 import { statSync } from 'node:fs';
-import { redrawLine, textOfLines } from '../../base/terminal-output.ts';
+import { redrawLine } from '../../base/terminal-output.ts';
 import type { BackupHeader } from '../../cluster/backup/backup-file.ts';
 import {
   claimKey,
@@ -11,11 +11,8 @@ import {
   type SavedVolume,
 } from '../../cluster/backup/manifest.ts';
 import type { SavedRelease } from '../../cluster/backup/saved-release.ts';
+import { print } from '../print.ts';
 import type { Input } from '../words/command.ts';
-
-export function print(input: Input, json: unknown, lines: readonly string[]): void {
-  process.stdout.write(input.flag('json') ? `${JSON.stringify(json, null, 2)}\n` : textOfLines(lines));
-}
 
 /** @param manifest null if the file has only the datastore */
 export function reportFile(

@@ -11,12 +11,13 @@ import {
   withoutConsent,
 } from '../../cluster/backup/restore-plan.ts';
 import { splitKey } from '../../kubernetes/client/object-ref.ts';
+import { print } from '../print.ts';
 import type { Input } from '../words/command.ts';
 import { usageError } from '../words/command-error.ts';
 import { noLimit } from './connection.ts';
 import { destinationOf } from './move-claim.ts';
 import { withPassword } from './open-repository.ts';
-import { print, stepPrinter } from './report.ts';
+import { stepPrinter } from './report.ts';
 import { backupItem, showPlan } from './show-plan.ts';
 import { uploadVolumes } from './upload-volumes.ts';
 

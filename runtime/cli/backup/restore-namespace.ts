@@ -4,11 +4,12 @@ import { hasPreviousBackups, previousVersion } from '../../base/previous-version
 import type { OpenBackup } from '../../cluster/backup/backup-file.ts';
 import type { NamespaceSource } from '../../cluster/backup/methods.ts';
 import type { Repository } from '../../cluster/backup/repository.ts';
+import { print } from '../print.ts';
 import type { Input } from '../words/command.ts';
 import { CommandError, usageError } from '../words/command-error.ts';
 import { noLimit } from './connection.ts';
 import { withPassword } from './open-repository.ts';
-import { percentOf, print, stepPrinter } from './report.ts';
+import { percentOf, stepPrinter } from './report.ts';
 import { backupItem, showPlan } from './show-plan.ts';
 import { uploadVolumes } from './upload-volumes.ts';
 

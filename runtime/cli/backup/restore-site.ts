@@ -11,10 +11,11 @@ import {
   planSiteReleases,
 } from '../../cluster/backup/restore-plan.ts';
 import { sendState } from '../../cluster/backup/transfer-state.ts';
+import { print } from '../print.ts';
 import type { Input } from '../words/command.ts';
 import { noLimit } from './connection.ts';
 import { withPassword } from './open-repository.ts';
-import { manifestLines, percentOf, print, shownHeader } from './report.ts';
+import { manifestLines, percentOf, shownHeader } from './report.ts';
 import { backupItem, showPlan } from './show-plan.ts';
 import { uploadVolumes } from './upload-volumes.ts';
 

@@ -2,10 +2,10 @@
 
 import { textOfLines } from '../../base/terminal-output.ts';
 import type { PlanItem } from '../../cluster/backup/restore-plan.ts';
+import { print } from '../print.ts';
 import type { Input } from '../words/command.ts';
 import { CommandError } from '../words/command-error.ts';
 import { keyOf } from '../words/option-rules.ts';
-import { print } from './report.ts';
 
 const remedies: Readonly<Record<NonNullable<PlanItem['needs']>, string>> = {
   '--allow-other-release':

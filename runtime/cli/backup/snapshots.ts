@@ -1,11 +1,12 @@
 /** `trivet volumes snapshot` copies claims, and `trivet volumes revert` gives them those files again. */
 
 import type { AgentAddress } from '../../admin/client.ts';
+import { print } from '../print.ts';
 import type { Input } from '../words/command.ts';
 import { usageError } from '../words/command-error.ts';
 import { noLimit, withAgent } from './connection.ts';
 import { claimIn } from './move-claim.ts';
-import { print, stepPrinter } from './report.ts';
+import { stepPrinter } from './report.ts';
 
 export async function snapshotCommand(agent: () => AgentAddress, input: Input): Promise<void> {
   const claim = claimIn(input);

@@ -3,6 +3,7 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { reachableMembers } from '../../cluster/operator/forwarded-port.ts';
 import { KnownClusters } from '../../cluster/operator/known-clusters.ts';
 import { alignColumns } from '../align-columns.ts';
+import { print } from '../print.ts';
 import type { Input } from '../words/command.ts';
 import { usageError } from '../words/command-error.ts';
 import { type Candidates, keysOfSite, preferenceFile, readCandidates } from './candidates.ts';
@@ -17,7 +18,7 @@ export function clustersCommand(input: Input, override: string | null): void {
   else if (operation !== 'list' || name !== undefined)
     throw usageError('Usage: trivet clusters [list | use NAME | forget NAME]');
   if (override !== null) process.stderr.write(`trivet: commands use ${override} first.\n`);
-  list(read(), input.flag('json'));
+  list(read(), input);
 }
 
 function use(candidates: Candidates, name: string): void {
@@ -38,7 +39,7 @@ function forget(candidates: Candidates, name: string): void {
   if (candidates.preferred === name) rmSync(preferenceFile(candidates.keys));
 }
 
-function list(candidates: Candidates, json: boolean): void {
+function list(candidates: Candidates, input: Input): void {
   const clusters = [
     ...candidates.running.map(({ name, machines }) => ({
       name,
@@ -59,11 +60,7 @@ function list(candidates: Candidates, json: boolean): void {
     one.isDefault ? 'yes' : '',
     one.addresses.join(', '),
   ]);
-  if (json) process.stdout.write(`${JSON.stringify(clusters, null, 2)}\n`);
-  else if (rows.length > 0)
-    process.stdout.write(`${alignColumns([['NAME', 'KIND', 'DEFAULT', 'ADDRESSES'], ...rows]).join('\n')}\n`);
-  else
-    process.stdout.write(
-      'No cluster is known. Start one with "trivet up", or use: trivet status --server ADDRESS\n',
-    );
+  const none = 'No cluster is known. Start one with "trivet up", or use: trivet status --server ADDRESS';
+  const header = ['NAME', 'KIND', 'DEFAULT', 'ADDRESSES'];
+  print(input, clusters, rows.length > 0 ? alignColumns([header, ...rows]) : [none]);
 }

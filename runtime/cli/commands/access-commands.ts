@@ -1,7 +1,6 @@
 /** The commands that decide who has access to a cluster. */
 
 import type { Command } from '../words/command.ts';
-import { usageError } from '../words/command-error.ts';
 import { onlyFor } from '../words/operations.ts';
 import { withRule } from '../words/option-rules.ts';
 import { agentOf, nodeOptions, nodeOptionsUnless, remoteOf, remoteOptions } from './reach-node.ts';
@@ -144,26 +143,6 @@ export const accessCommands: readonly Command[] = [
       'trivet kubeconfig --server 192.0.2.11 --revoke grace',
     ],
     place: 'workstation',
-    run: async (input) => {
-      const remote = remoteOf(input);
-      if (remote === null) throw usageError('kubeconfig needs --server ADDRESS, a node of the cluster.');
-      const apiPort = input.count('apiPort', 1);
-      if (apiPort > 65_535) throw usageError(`--api-port ${apiPort}: a port is a number from 1 to 65535.`);
-      const { kubeconfigCommand } = await import('../remote.ts');
-      return kubeconfigCommand({
-        ...remote,
-        apiPort,
-        out: input.text('out'),
-        force: input.flag('force'),
-        isMerged: input.flag('merge'),
-        user: input.text('user'),
-        role: input.text('role') ?? 'view',
-        revoke: input.text('revoke'),
-        namespaces: input.texts('namespace'),
-        allowsTakeover: input.flag('allowTakeover'),
-        ttl: input.text('ttl'),
-        isListing: input.flag('list'),
-      });
-    },
+    run: async (input) => (await import('../remote.ts')).kubeconfigCommand(remoteOf(input), input),
   },
 ];

@@ -31,16 +31,9 @@ export const clusterCommands: readonly Command[] = [
     examples: ['trivet status', 'trivet status --server 192.0.2.11 --wait-ha'],
     place: 'node',
     run: async (input) => {
-      const how = {
-        json: input.flag('json'),
-        waitHa: input.flag('waitHa'),
-        timeout: input.count('timeout', 1),
-      };
       const remote = remoteOf(input);
-      if (remote === null)
-        return (await import('../status.ts')).statusCommand({ socket: socketOf(input), ...how });
-      const { remoteStatusCommand } = await import('../remote.ts');
-      return remoteStatusCommand({ ...remote, ...how });
+      if (remote === null) return (await import('../status.ts')).statusCommand(socketOf(input), input);
+      return (await import('../remote.ts')).remoteStatusCommand(remote, input);
     },
   },
   {
@@ -112,16 +105,7 @@ export const clusterCommands: readonly Command[] = [
       'trivet join 192.0.2.11 --token t1-… --server 192.0.2.14',
     ],
     place: 'node',
-    run: async (input) => {
-      const { joinCommand } = await import('../join.ts');
-      return joinCommand(input.args, {
-        agent: machineOf(input),
-        token: input.text('token'),
-        witness: input.flag('witness'),
-        timeout: input.count('timeout', 1),
-        json: input.flag('json'),
-      });
-    },
+    run: async (input) => (await import('../join.ts')).joinCommand(machineOf(input), input),
   },
   {
     name: 'leave',
@@ -153,19 +137,7 @@ export const clusterCommands: readonly Command[] = [
     ],
     examples: ['trivet remove-node pos-0007 --force --server 192.0.2.11'],
     place: 'node',
-    run: async (input) => {
-      const { removeNodeCommand } = await import('../remove-node.ts');
-      await removeNodeCommand(input.args[0] ?? '', {
-        agent: agentOf(input),
-        force: input.flag('force'),
-        loseVolumes: input.flag('loseVolumes'),
-        json: input.flag('json'),
-      });
-      if (localClusterBehind(input))
-        process.stderr.write(
-          'trivet: this computer’s ports can still lead to it, until "trivet machines off".\n',
-        );
-    },
+    run: async (input) => (await import('../remove-node.ts')).removeNodeCommand(input),
   },
   {
     name: 'token',

@@ -32,16 +32,7 @@ export const dataCommands: readonly Command[] = [
       'trivet kv del site/ --prefix',
     ],
     place: 'node',
-    run: async (input) => {
-      const { kvCommand } = await import('../kv.ts');
-      const [operation = '', ...args] = input.args;
-      return kvCommand(operation, args, {
-        agent: agentOf(input),
-        json: input.flag('json'),
-        prefix: input.flag('prefix'),
-        revision: input.text('revision') === undefined ? undefined : input.count('revision', 1),
-      });
-    },
+    run: async (input) => (await import('../kv.ts')).kvCommand(agentOf(input), input),
   },
   {
     name: 'recover',

@@ -1,6 +1,5 @@
 /** The commands that make an ordinary Linux machine a node, and remove Trivet again. */
 import type { Command } from '../words/command.ts';
-import { usageError } from '../words/command-error.ts';
 import { withRule } from '../words/option-rules.ts';
 
 export const installCommands: readonly Command[] = [
@@ -58,25 +57,7 @@ export const installCommands: readonly Command[] = [
       'trivet install --cluster lab --secret - --expect 1',
     ],
     place: 'device',
-    run: async (input) => {
-      const { installCommand } = await import('../installation.ts');
-      return installCommand({
-        cluster: input.text('cluster'),
-        secret: input.text('secret'),
-        token: input.text('token'),
-        join: input.texts('join'),
-        name: input.text('name'),
-        operator: input.texts('operator'),
-        expect: input.text('expect') === undefined ? undefined : input.count('expect', 1),
-        witness: input.flag('witness'),
-        config: input.text('config'),
-        engine: input.text('engine'),
-        firewall: readFirewallMode(input.text('firewall')),
-        timeout: input.count('timeout', 0),
-        yes: input.flag('yes'),
-        json: input.flag('json'),
-      });
-    },
+    run: async (input) => (await import('../installation.ts')).installCommand(input),
   },
   {
     name: 'firewall',
@@ -109,20 +90,6 @@ export const installCommands: readonly Command[] = [
     ],
     examples: ['trivet uninstall', 'trivet uninstall --leave --delete-data'],
     place: 'device',
-    run: async (input) => {
-      const { uninstallCommand } = await import('../installation.ts');
-      return uninstallCommand({
-        leave: input.flag('leave'),
-        deleteData: input.flag('deleteData'),
-        keepData: input.flag('keepData'),
-        yes: input.flag('yes'),
-        json: input.flag('json'),
-      });
-    },
+    run: async (input) => (await import('../installation.ts')).uninstallCommand(input),
   },
 ];
-
-function readFirewallMode(text: string | undefined) {
-  if (text === undefined || text === 'all' || text === 'pods' || text === 'none') return text;
-  throw usageError(`--firewall must be all, pods or none, not "${text}".`);
-}

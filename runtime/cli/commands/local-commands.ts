@@ -1,7 +1,7 @@
 /** The commands that need no agent, and the commands that systemd starts on a device. */
 import type { Command } from '../words/command.ts';
 import { withRule } from '../words/option-rules.ts';
-import { defaultSocket, socketOf } from './reach-node.ts';
+import { defaultSocket } from './reach-node.ts';
 
 export const localCommands: readonly Command[] = [
   {
@@ -14,10 +14,7 @@ export const localCommands: readonly Command[] = [
     internalOptions: [['--make', 'Create the key, on the machine (started by systemd)']],
     examples: ['trivet recovery-key recovery/pos-0007.json'],
     place: 'workstation',
-    run: async (input) => {
-      const { recoveryKeyCommand } = await import('../recovery-key.ts');
-      return recoveryKeyCommand(input.args[0], { make: input.flag('make'), keys: input.text('keys') });
-    },
+    run: async (input) => (await import('../recovery-key.ts')).recoveryKeyCommand(input),
   },
   {
     name: 'licenses',
@@ -30,10 +27,7 @@ export const localCommands: readonly Command[] = [
     ],
     examples: ['trivet licenses', 'trivet licenses zlib'],
     place: 'workstation',
-    run: async (input) => {
-      const { licensesCommand } = await import('../licenses.ts');
-      licensesCommand(input.args[0], { all: input.flag('all'), json: input.flag('json') });
-    },
+    run: async (input) => (await import('../licenses.ts')).licensesCommand(input),
   },
   {
     name: 'agent',
@@ -95,14 +89,6 @@ export const localCommands: readonly Command[] = [
     examples: [],
     place: 'device',
     isInternal: true,
-    run: async (input) => {
-      const { consoleCommand } = await import('../console.ts');
-      return consoleCommand({
-        socket: socketOf(input),
-        devices: input.texts('device'),
-        patience: input.count('patience', 0),
-        once: input.flag('once'),
-      });
-    },
+    run: async (input) => (await import('../console.ts')).consoleCommand(input),
   },
 ];

@@ -8,7 +8,6 @@ import { agentOf, machineOf, nodeOptions, remoteOf } from './reach-node.ts';
 import { withSite } from './service-commands.ts';
 
 const json = ['--json', 'Print JSON'] as const;
-const trialLimitSeconds = 3_600;
 
 const machineLogs = ['', 'agent', 'containerd', 'system', 'audit'];
 
@@ -51,16 +50,7 @@ export const machineCommands: readonly Command[] = [
       'trivet config unset cluster.evictAfterSeconds',
     ],
     place: 'node',
-    run: async (input) => {
-      const { configCommand } = await import('../config.ts');
-      const [operation, ...words] = input.args;
-      return configCommand(operation, words, {
-        agent: operation === undefined ? machineOf(input) : agentOf(input),
-        explain: input.flag('explain'),
-        json: input.flag('json'),
-        timeout: input.count('timeout', 1),
-      });
-    },
+    run: async (input) => (await import('../config.ts')).configCommand(input),
   },
   {
     name: 'logs',
@@ -108,10 +98,15 @@ export const machineCommands: readonly Command[] = [
     place: 'node',
     run: async (input) => {
       const [unit = 'agent', pod] = input.args;
-      const how = { lines: input.count('lines', 0), previous: input.flag('previous') };
+      const how = {
+        lines: input.count('lines', 0),
+        previous: input.flag('previous'),
+        follow: input.flag('follow'),
+      };
       if (input.flag('all') || ![...machineLogs, 'pod', 'pods'].includes(unit)) {
-        const options = { ...how, follow: input.flag('follow'), timestamps: input.flag('timestamps') };
-        return withSite(input, ({ serviceLogs }, api) => serviceLogs(api, input.args, options));
+        return withSite(input, ({ serviceLogs }, api) =>
+          serviceLogs(api, input.args, { ...how, timestamps: input.flag('timestamps') }),
+        );
       }
       if (input.args.length > 2)
         throw usageError(`logs ${unit} has too many arguments. See: trivet logs --help`);
@@ -120,9 +115,9 @@ export const machineCommands: readonly Command[] = [
       if (unit !== 'pod' && pod !== undefined)
         throw usageError(`logs ${unit} takes no name. For a deleted pod: trivet logs pod NAME`);
       if (unit === 'pod' || unit === 'pods')
-        return (await import('../pod-logs.ts')).podLogsCommand(agentOf(input), { pod, ...how });
+        return (await import('../pod-logs.ts')).podLogsCommand(agentOf(input), pod, input);
       const { logsCommand } = await import('../remote.ts');
-      return logsCommand(machineOf(input), { unit, follow: input.flag('follow'), ...how });
+      return logsCommand(machineOf(input), { unit, ...how });
     },
   },
   {
@@ -154,7 +149,7 @@ export const machineCommands: readonly Command[] = [
     options: [json, ...nodeOptions],
     examples: ['trivet devices --server 192.0.2.11'],
     place: 'node',
-    run: async (input) => (await import('../devices.ts')).devicesCommand(agentOf(input), input.flag('json')),
+    run: async (input) => (await import('../devices.ts')).devicesCommand(agentOf(input), input),
   },
   {
     name: 'update',
@@ -233,41 +228,31 @@ export const machineCommands: readonly Command[] = [
     run: async (input) => {
       const [operation = '', file] = input.args;
       const remote = remoteOf(input);
-      const how = { retry: input.flag('retry'), restart: input.flag('restart'), force: input.flag('force') };
-      if (input.flag('all')) {
-        return (await import('../remote.ts')).updateClusterCommand(file!, agentOf(input), how.retry);
-      }
-      const waits = input.flag('wait');
-      if (waits && remote === null)
+      if (input.flag('all'))
+        return (await import('../remote.ts')).updateClusterCommand(
+          file!,
+          agentOf(input),
+          input.flag('retry'),
+        );
+      if (input.flag('wait') && remote === null)
         throw usageError(
           '--wait follows another machine through its restart: use it with "install FILE --server ADDRESS".',
         );
       const { isReleaseOperation, releaseCommand } = await import('../release.ts');
-      if (isReleaseOperation(operation))
-        return releaseCommand(operation, file, {
-          agent: agentOf(input),
-          json: input.flag('json'),
-          withData: input.flag('withData'),
-          confirm: input.text('confirm'),
-          ...how,
-        });
+      if (isReleaseOperation(operation)) return releaseCommand(operation, agentOf(input), input);
       const { isRolloutOperation, rolloutCommand } = await import('../rollout.ts');
-      if (isRolloutOperation(operation))
-        return rolloutCommand(operation, file, { agent: agentOf(input), json: input.flag('json'), ...how });
+      if (isRolloutOperation(operation)) return rolloutCommand(operation, agentOf(input), input);
       if (remote !== null && operation === 'install') {
         if (file === undefined) throw usageError('Usage: trivet update install FILE --server ADDRESS');
-        const { offerUpdateCommand } = await import('../remote.ts');
-        return offerUpdateCommand(
+        return (await import('../remote.ts')).offerUpdateCommand(
           file,
           { ...remote, isForOneMachine: true },
-          how,
-          waits ? trialLimitSeconds : null,
+          input,
         );
       }
       if ((remote?.server ?? remote?.cluster ?? remote?.node) !== undefined && operation !== 'status')
         throw usageError(`update ${operation} works only on the machine itself.`);
-      const { updateCommand } = await import('../update.ts');
-      return updateCommand(operation, file, { agent: machineOf(input), json: input.flag('json'), ...how });
+      return (await import('../update.ts')).updateCommand(machineOf(input), input);
     },
   },
   {

@@ -44,7 +44,7 @@ export const serviceCommands: readonly Command[] = [
     summary: 'Show the services with their state, machine and ports',
     options: [['--json', 'Print JSON'], ...remoteOptions],
     examples: ['trivet ps', 'trivet ps web --server 192.0.2.11'],
-    run: (input) => withSite(input, ({ psCommand }, api) => psCommand(api, input.args, input.flag('json'))),
+    run: (input) => withSite(input, ({ psCommand }, api) => psCommand(api, input)),
   },
   {
     ...common,

@@ -4,10 +4,11 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import net from 'node:net';
+
 import { pause, realClock } from '../../base/clock.ts';
 import { openLoopbackPort } from '../../base/loopback-port.ts';
 import { type Endpoint, formatEndpoint } from '../../peers/endpoint.ts';
+import { listens } from '../listens.ts';
 import { CommandError } from '../words/command-error.ts';
 
 export interface LinkOptions {
@@ -71,7 +72,8 @@ async function logIn({ via, listeners, signal }: LinkOptions, ports: readonly nu
     )
     .finally(() => (hasEnded = true));
   // ssh opens its local ports after the login.
-  while (!hasEnded && !(await listens(ports.at(-1)!))) await pause(realClock, 200, signal);
+  while (!hasEnded && !(await listens({ host: '127.0.0.1', port: ports.at(-1)! })))
+    await pause(realClock, 200, signal);
   return { ended, isUp: !hasEnded };
 }
 
@@ -79,14 +81,4 @@ async function findFreePorts(count: number): Promise<readonly number[]> {
   const found = new AbortController();
   const open = () => openLoopbackPort(found.signal, () => {});
   return await Promise.all(Array.from({ length: count }, open)).finally(() => found.abort());
-}
-
-function listens(port: number): Promise<boolean> {
-  const socket = net.connect(port, '127.0.0.1');
-  return once(socket, 'connect')
-    .then(
-      () => true,
-      () => false,
-    )
-    .finally(() => socket.destroy());
 }

@@ -107,6 +107,11 @@ export class Input {
     return [this.#options[name] ?? []].flat().map(String);
   }
 
+  /** Like `count`, for an option without a default. */
+  countIfGiven(name: string, least: number): number | undefined {
+    return this.#options[name] === undefined ? undefined : this.count(name, least);
+  }
+
   /** Throws a usage error unless the value is a whole number of at least `least`. */
   count(name: string, least: number): number {
     const value = this.#options[name];
