@@ -12,6 +12,7 @@ import { os } from '../base/host/system.ts';
 import { dateNow } from '../base/host/time.ts';
 import { fileSlots } from '../base/local-node.ts';
 import { defineRecord } from '../base/records/record.ts';
+import { readTextOrEmpty } from '../cluster/read-text-or-empty.ts';
 
 const recordSchema = z.object({
   bootId: z.string(),
@@ -42,10 +43,9 @@ const watchdogReset = 0x20;
 const shownMilliseconds = 7 * 24 * 3_600_000;
 
 export function readBoot(): Boot {
-  const text = (file: string): string => attempt(() => readFileSync(file, 'utf8').trim()) ?? '';
   return {
     id: readBootId(),
-    byWatchdog: (Number(text('/sys/class/watchdog/watchdog0/bootstatus')) & watchdogReset) !== 0,
+    byWatchdog: (Number(readTextOrEmpty('/sys/class/watchdog/watchdog0/bootstatus')) & watchdogReset) !== 0,
     // A local node with slots shares the computer's uptime, and gets a new file with its ID at each boot.
     uptimeMilliseconds: fileSlots === null ? os.uptime() * 1000 : dateNow() - statSync(bootIdFile).mtimeMs,
   };

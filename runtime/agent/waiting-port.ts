@@ -14,6 +14,7 @@ import { certificateThread } from '../cluster/certificates/thread.ts';
 import { readSavedTeam } from '../cluster/team/saved-team.ts';
 import type { OpenConfig } from '../config/layers.ts';
 import { teamOf, unexpired } from '../config/team.ts';
+import type { PeerPort } from '../peers/listener.ts';
 import { openPeerPort } from '../peers/listener.ts';
 import { RpcError } from '../peers/rpc.ts';
 import { fingerprintOf } from '../peers/trust.ts';
@@ -41,18 +42,13 @@ export function makeWaitingKey(): WaitingKey {
   };
 }
 
-export interface WaitingPort {
-  /** Frees the port. The connections of operators stay open. */
-  close(): void;
-}
-
 /** Returns null if the port cannot be opened: the machine then waits for its cluster without a peer port. */
 export async function openWaitingPort(
   config: OpenConfig,
   { privateKey, fingerprint }: WaitingKey,
   status: () => Promise<ClusterStatus>,
   log: Log,
-): Promise<WaitingPort | null> {
+): Promise<Pick<PeerPort, 'close'> | null> {
   try {
     const certificates = certificateThread(() => startWorker({ role: 'certificates' }));
     const certificate = await certificates.run('createSelfSigned', privateKey, fingerprint.slice(0, 16));

@@ -2,12 +2,13 @@ import t, { type Test } from 'tap';
 import type { StateView } from '../datastore/state-machine/reading.ts';
 import type { Store } from '../datastore/store.ts';
 import { ClusterClock } from './cluster-clock.ts';
-import { encodeClock, encodeToken, type StoredToken } from './enrolment/records.ts';
+import { clockRecord, type StoredToken, tokenRecord } from './enrolment/records.ts';
 import { hasLiveTokens } from './enrolment/tokens.ts';
+import { bytesOf } from './own-records.ts';
 
 /** A datastore that holds only the cluster's clock. `writes` counts how often the clock was stored. */
 function makeStore(seconds: number) {
-  const held = { value: encodeClock(seconds), writes: 0 };
+  const held = { value: bytesOf(clockRecord, seconds), writes: 0 };
   const view = { get: () => held } as unknown as StateView;
   const transact = async ({ success }: { success: readonly { value: Uint8Array }[] }) => {
     held.value = success[0]!.value;
@@ -41,7 +42,7 @@ t.test(
       clock.hear(1_700);
       await clock.keep();
       t.equal(held.writes, isNeeded ? 2 : 1, 'the time is stored after ten minutes in any case');
-      t.same(held.value, encodeClock(1_700));
+      t.same(held.value, bytesOf(clockRecord, 1_700));
     }
   },
 );
@@ -56,7 +57,7 @@ t.test('hasLiveTokens ignores tokens that were used or have expired', async (t) 
   };
   const used = { ...token, usedBy: '0011223344556677' as StoredToken['usedBy'] };
   const holding = (...tokens: StoredToken[]) =>
-    ({ items: () => tokens.map((each) => ({ value: encodeToken(each) })) }) as unknown as StateView;
+    ({ items: () => tokens.map((each) => ({ value: bytesOf(tokenRecord, each) })) }) as unknown as StateView;
   t.equal(hasLiveTokens(holding(used, token), 500), true);
   t.equal(hasLiveTokens(holding(used, token), 501), false);
   t.equal(hasLiveTokens(holding(used), 1), false);
@@ -85,9 +86,9 @@ t.test('ClusterClock counts from the moment when it has heard the time', async (
 t.test('ClusterClock is only moved forward by the datastore, whose copy can be old', async (t) => {
   const { held, clock, pass } = openClock(t);
   pass(500);
-  held.value = encodeClock(1_015);
+  held.value = bytesOf(clockRecord, 1_015);
   t.equal(clock.now(), 1_500);
-  held.value = encodeClock(1_600);
+  held.value = bytesOf(clockRecord, 1_600);
   t.equal(clock.now(), 1_600);
 });
 

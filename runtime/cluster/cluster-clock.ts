@@ -7,7 +7,8 @@
 import { monotonicNow } from '../base/host/time.ts';
 import type { StateView } from '../datastore/state-machine/reading.ts';
 import type { Store } from '../datastore/store.ts';
-import { clockKey, encodeClock, readClock } from './enrolment/records.ts';
+import { clockRecord, readClock } from './enrolment/records.ts';
+import { putRecord } from './own-records.ts';
 
 export interface ClusterClockOptions {
   readonly view: () => StateView;
@@ -84,9 +85,7 @@ export class ClusterClock {
     const now = this.now();
     const waited = now - readClock(this.#options.view());
     if (waited < neededEverySeconds || (waited < otherwiseEverySeconds && !this.#isNeededNow(now))) return;
-    await this.#options.store.transact({
-      success: [{ operation: 'put', key: clockKey, value: encodeClock(now) }],
-    });
+    await this.#options.store.transact({ success: [putRecord(clockRecord, now)] });
   }
 
   #counted(): number {

@@ -2,9 +2,10 @@ import t from 'tap';
 import { settableFields } from '../config/cluster-settings.ts';
 import type { KeyValue } from '../datastore/state-machine/model.ts';
 import type { StateView } from '../datastore/state-machine/reading.ts';
-import { encodeEnrolment, enrolmentKey, readEnrolment } from './enrolment/records.ts';
+import { enrolmentKey, enrolmentRecord, readEnrolment } from './enrolment/records.ts';
 import { keptByRecovery, keptByRestore } from './kept-records.ts';
 import { predecessorsKey } from './members/roster.ts';
+import { bytesOf } from './own-records.ts';
 import { foundingEdition, readEdition } from './previous-records.ts';
 import { readSettings, settingsKeyOf } from './settings.ts';
 import { sharedParts } from './settings-keeper.ts';
@@ -40,7 +41,10 @@ t.test('a restored cluster keeps all settings but those about the old machines',
 
 t.test('closed enrolment stays closed, except for a window that only the lost machines had', async (t) => {
   for (const closed of ['person', 'removal', 'time', null] as const) {
-    const old = viewOf({ key: enrolmentKey, value: encodeEnrolment({ openedAt: 900, admitted: 3, closed }) });
+    const old = viewOf({
+      key: enrolmentKey,
+      value: bytesOf(enrolmentRecord, { openedAt: 900, admitted: 3, closed }),
+    });
     t.strictSame(readEnrolment(recover(old)).record, { openedAt: 0, admitted: 3, closed });
     t.equal(readEnrolment(viewOf(...keptByRestore(old))).record.closed, closed === 'time' ? null : closed);
   }

@@ -6,10 +6,10 @@ import { encodeSettings, parseSettings } from '../config/cluster-settings.ts';
 import type { KeyValue } from '../datastore/state-machine/model.ts';
 import type { StateView } from '../datastore/state-machine/reading.ts';
 import { firstRecord } from './enrolment/admission.ts';
-import { encodeEnrolment, enrolmentKey, readEnrolment } from './enrolment/records.ts';
+import { enrolmentRecord, readEnrolment } from './enrolment/records.ts';
 import { apiKeysDueKey } from './members/roster.ts';
 import { clusterProgress, objectProgress } from './migration-records.ts';
-import { keyOf } from './own-records.ts';
+import { keyOf, putRecord } from './own-records.ts';
 import { editionKey } from './previous-records.ts';
 import { readSettings, settingsKeyOf } from './settings.ts';
 import { furtherParts } from './settings-keeper.ts';
@@ -21,7 +21,7 @@ export function keptByRecovery(view: StateView): readonly Kept[] {
   return [
     ...keptAlways(view),
     ...[view.get(settingsKeyOf('settings')) ?? []].flat(),
-    { key: enrolmentKey, value: encodeEnrolment({ ...readEnrolment(view).record, openedAt: 0 }) },
+    putRecord(enrolmentRecord, { ...readEnrolment(view).record, openedAt: 0 }),
   ];
 }
 
@@ -37,10 +37,7 @@ export function keptByRestore(view: StateView): readonly Kept[] {
   return [
     ...keptAlways(view),
     { key: settingsKeyOf('settings'), value: Buffer.from(encodeSettings(Object.fromEntries(kept))) },
-    {
-      key: enrolmentKey,
-      value: encodeEnrolment({ ...firstRecord, closed: closed === 'time' ? null : closed }),
-    },
+    putRecord(enrolmentRecord, { ...firstRecord, closed: closed === 'time' ? null : closed }),
   ];
 }
 

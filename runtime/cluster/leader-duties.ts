@@ -89,12 +89,12 @@ export class LeaderDuties {
   readonly #options: LeaderDutiesOptions;
   readonly #book = new ReportBook();
   readonly #liveness: Liveness;
-  readonly #observer: RoleObserver;
+  readonly observer: RoleObserver;
   readonly #roster: RosterKeeper;
   readonly #roleKeeper: RoleKeeper;
   readonly #status: StatusObserver;
   readonly #ranges: RangesDuty;
-  readonly #release: KubernetesDuty;
+  readonly release: KubernetesDuty;
   readonly team: TeamDuty;
   readonly #duties: DutyRound;
   /**
@@ -119,20 +119,20 @@ export class LeaderDuties {
       electionMilliseconds: () => replica.electionMilliseconds,
     };
     this.#liveness = new Liveness({ self: identity.id, unreachableMilliseconds, ...timing }, this.#book);
-    this.#observer = new RoleObserver(context, options.ownReport, this.#book, this.#liveness);
+    this.observer = new RoleObserver(context, options.ownReport, this.#book, this.#liveness);
     this.#roster = new RosterKeeper(context, this.#book, options);
-    this.#roleKeeper = new RoleKeeper(context, this.#book, this.#observer);
+    this.#roleKeeper = new RoleKeeper(context, this.#book, this.observer);
     this.#status = new StatusObserver(context, {
       book: this.#book,
       liveness: this.#liveness,
-      observer: this.#observer,
+      observer: this.observer,
       roster: () => this.#roster.members(),
     });
     const { ownReport, objects } = options;
     const sources = { context, book: this.#book, ownReport, objects };
     this.team = new TeamDuty(context, this.#book);
-    this.#release = new KubernetesDuty(sources);
-    this.#ranges = new RangesDuty({ ...sources, beforeFirstStart: () => this.#release.begin() });
+    this.release = new KubernetesDuty(sources);
+    this.#ranges = new RangesDuty({ ...sources, beforeFirstStart: () => this.release.begin() });
     this.#duties = new DutyRound(this.#listDuties(), context.log);
     this.#roles = new DutyRound(
       [{ name: 'assign the roles', run: () => this.#roleKeeper.keep() }],
@@ -189,8 +189,7 @@ export class LeaderDuties {
 
   /** Carries out an operator's action on the CA. Runs on the leader. Throws `RpcError` or `StoreError`. */
   async authority({ action, overlapSeconds }: ValidParams<'ca'>): Promise<AuthorityAnswer> {
-    if (this.#context.replica.status().role !== 'leader')
-      throw new RpcError('notLeader', 'This node does not lead.');
+    this.#requireLeading();
     const own = this.#options.ownReport().authority;
     if (action === 'retire') await endOverlap(this.#context);
     if (action !== 'status') await finishRotation(this.#context, this.#book, own, { ignoresOverlap: true });
@@ -203,8 +202,7 @@ export class LeaderDuties {
    * or `StoreError`.
    */
   async apiKeys({ action }: ValidParams<'api-keys'>): Promise<ApiKeysAnswer> {
-    if (this.#context.replica.status().role !== 'leader')
-      throw new RpcError('notLeader', 'This node does not lead.');
+    this.#requireLeading();
     if (action === 'rotate') await rotateApiKeys(this.#context, 'asked');
     if (action === 'retire') await retireSigningKeys(this.#context);
     return describeApiKeys(this.#context, this.#book);
@@ -212,16 +210,14 @@ export class LeaderDuties {
 
   /** Removes a node. Throws `StoreError`, or `RpcError`, for example if this node does not lead. */
   async remove(params: ValidParams<'node.remove'>): Promise<RemovedMember> {
-    const status = this.#context.replica.status();
-    if (status.role !== 'leader') throw new RpcError('notLeader', 'This node does not lead.');
+    const status = this.#requireLeading();
     const now = monotonicNow();
     return beginRemoval(this.#context, params, (id) => this.#liveness.isOnline(id, status, now));
   }
 
   /** Retires a replaced node. Throws like `remove`. */
   async retire(params: { readonly id: string }): Promise<Empty> {
-    const status = this.#context.replica.status();
-    if (status.role !== 'leader') throw new RpcError('notLeader', 'This node does not lead.');
+    const status = this.#requireLeading();
     const now = monotonicNow();
     await retireMember(
       this.#context,
@@ -239,23 +235,9 @@ export class LeaderDuties {
     const status = this.#context.replica.status();
     if (status.changing) return false;
     if (!status.configuration.voters.includes(id)) return true;
-    const keepsSeat = this.#observer.plan(status)?.voters.includes(id) ?? true;
+    const keepsSeat = this.observer.plan(status)?.voters.includes(id) ?? true;
     // A new leader does not know yet which standbys have caught up, so the plan may change.
     return keepsSeat && !(status.configuration.learners.length > 0 && this.#liveness.isNew(monotonicNow()));
-  }
-
-  /** Throws `RpcError` if a member may not propose this command. */
-  checkWrite(from: NodeId, command: Uint8Array): void {
-    this.#release.checkWrite(from, command);
-  }
-
-  /** Whether a node has reported that it is about to stop. */
-  isLeaving(id: NodeId): boolean {
-    return this.#observer.isLeaving(id);
-  }
-
-  isWitness(id: NodeId): boolean {
-    return this.#observer.isWitness(id);
   }
 
   /** The cluster's status as far as this node knows it. It is complete on the leader. */
@@ -265,7 +247,7 @@ export class LeaderDuties {
       ofLeader: () => [
         ...listedProblems('DutyFailing', 'Cluster', [...this.#duties.problems, ...this.#roles.problems]),
         ...listedProblems('RangesConflict', 'Cluster', this.#ranges.warnings()),
-        ...this.#release.warnings().map((text) => problemOf('KubernetesReleaseWaits', 'Cluster', text)),
+        ...this.release.warnings().map((text) => problemOf('KubernetesReleaseWaits', 'Cluster', text)),
       ],
     });
     const { migrated } = readRecord(this.#context.replica.machine.view, clusterProgress);
@@ -274,6 +256,12 @@ export class LeaderDuties {
       ...status.nodes.flatMap((node) => node.protocol ?? []),
     );
     return { ...status, protocol: lowest, ...statusForPreviousVersion };
+  }
+
+  #requireLeading(): RaftStatus {
+    const status = this.#context.replica.status();
+    if (status.role !== 'leader') throw new RpcError('notLeader', 'This node does not lead.');
+    return status;
   }
 
   async #round(): Promise<void> {
@@ -336,14 +324,14 @@ export class LeaderDuties {
         run: () => finishRotation(context, this.#book, ownReport().authority),
       },
       { name: 'make the keys of the Kubernetes API', run: () => this.#makeApiKeys() },
-      { name: 'switch features on', run: () => switchFeaturesOn(context, this.#book, ownReport()) },
+      { name: 'switch features on', run: () => switchFeaturesOn(context, () => this.#reports()) },
       { name: 'store the mark of the previous release', run: () => keepMark(context, () => this.#reports()) },
       { name: 'delete overdue events', run: overdueEventsDuty(context.store, context.clock) },
       // These duties are the last, because they use the users' data, which can be in an external etcd that
       // does not answer.
       { name: 'migrate the stored data', run: () => this.#options.migrate(() => this.#reports()) },
       { name: 'choose the ranges of addresses', run: () => this.#ranges.run() },
-      { name: 'switch the version of Kubernetes', run: () => this.#release.run() },
+      { name: 'switch the version of Kubernetes', run: () => this.release.run() },
     ];
   }
 

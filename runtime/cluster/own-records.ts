@@ -1,5 +1,7 @@
 /** Reads and writes declared records (`base/records/record.ts`) among the cluster's own keys. */
+
 import type { StoredRecord } from '../base/records/record.ts';
+import type { Comparison } from '../datastore/state-machine/model.ts';
 import { type PutOperation, prefixEnd } from '../datastore/state-machine/model.ts';
 import type { StateView } from '../datastore/state-machine/reading.ts';
 
@@ -50,4 +52,9 @@ export function putRecord<Value, Empty>(
   id?: string,
 ): PutOperation {
   return { operation: 'put', key: keyOf(record, id), value: bytesOf(record, value) };
+}
+
+/** The condition that nobody has written the key since this node's copy of it. */
+export function unchanged(view: Pick<StateView, 'get'>, key: Uint8Array): Comparison {
+  return { target: 'modifyRevision', key, is: view.get(key)?.modifyRevision ?? 0 };
 }

@@ -12,7 +12,6 @@ import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
 import type { Config } from '../../config/schema.ts';
 import type { Team } from '../../config/team.ts';
 import type { Store } from '../../datastore/store.ts';
-import type { Registry } from '../../kubernetes/api/schemas/registry.ts';
 import { readBoundObjects } from '../../kubernetes/apiserver/access/bound-reads.ts';
 import { refuseEscalation } from '../../kubernetes/apiserver/access/refuse-escalation.ts';
 import { accessHandlers } from '../../kubernetes/apiserver/access/special-handlers.ts';
@@ -46,42 +45,29 @@ import { nodeAuthorizer } from '../../kubernetes/apiserver/authorization/node-au
 import { createNodeGraph } from '../../kubernetes/apiserver/authorization/node-graph.ts';
 import { rbacAuthorizer } from '../../kubernetes/apiserver/authorization/rbac.ts';
 import { createRbacIndex, type RbacKind } from '../../kubernetes/apiserver/authorization/rbac-index.ts';
-import type { WriteDependencies } from '../../kubernetes/apiserver/handlers/dependencies.ts';
-import type { Kinds } from '../../kubernetes/apiserver/handlers/kinds.ts';
 import type { SpecialHandlers } from '../../kubernetes/apiserver/handlers/special.ts';
 import type { Access } from '../../kubernetes/apiserver/http/api-server.ts';
 import type { HttpRequest } from '../../kubernetes/apiserver/http/exchange.ts';
 import { type MirrorHandlers, mirrorObjects } from '../../kubernetes/apiserver/storage/mirror.ts';
 import type { AccountTokens } from '../../kubernetes/controllers/service-accounts/token-secrets.ts';
 import type { Credentials } from '../../peers/trust.ts';
+import type { ApiAdmissionOptions } from './admission.ts';
 import { openApiAdmission } from './admission.ts';
 import { clientTrust, nodeIdOfClient, nodeUser, withColleagueGroup } from './clients.ts';
 import { logRefusedCredentials } from './credential-log.ts';
 import { frontProxyOf, providersOf } from './providers.ts';
 import { type Identify, rememberIdentities } from './remember-identities.ts';
 
-export interface ApiAccessOptions {
-  readonly registry: Registry;
-  readonly store: Store;
+export interface ApiAccessOptions
+  extends Omit<ApiAdmissionOptions, 'authorizer' | 'rbac' | 'deniesExternalIPs' | 'podSecurity' | 'more'> {
   readonly log: Log;
-  readonly kinds: Kinds;
-  readonly dependencies: WriteDependencies;
   /** The credentials in force. */
   readonly credentials: () => Credentials;
   readonly keys: () => ApiKeys;
   readonly team: () => Team;
   /** Returns the name of a member; null if the node is not a member any more. */
   readonly nodeName: (id: string) => Promise<string | null>;
-  /** How many seconds new pods tolerate a lost node, unless they set their own time. */
-  readonly evictAfterSeconds: () => number;
-  /** Whether the addon `load-balancer` is enabled. Default: false. */
-  readonly hasLoadBalancer?: (() => boolean) | undefined;
-  /** Whether a claim without a class may become replicated. Default: false. */
-  readonly mayReplicate?: (() => boolean) | undefined;
-  /** The addresses of the addon `load-balancer`. Default: none. */
-  readonly addressPool?: (() => readonly string[]) | undefined;
-  /** The TCP ports of addons, with their names. Default: none. */
-  readonly reservedPorts?: (() => ReadonlyMap<number, string>) | undefined;
+
   readonly config: () => Config['api'];
   /** Milliseconds since 1970. */
   readonly nowMilliseconds: () => number;
@@ -103,7 +89,7 @@ const issuer = 'https://kubernetes.default.svc.cluster.local';
 const ownAudiences = [issuer];
 
 export function openApiAccess(options: ApiAccessOptions): ApiAccess {
-  const { registry, kinds, store, dependencies, nowMilliseconds } = options;
+  const { kinds, store, dependencies, nowMilliseconds } = options;
   const rules = followRules(store);
   const authorizer = (): Promise<Authorizer> => rules.authorizer;
   const objects = readBoundObjects(kinds);
@@ -139,16 +125,8 @@ export function openApiAccess(options: ApiAccessOptions): ApiAccess {
     nowMilliseconds,
   });
   const policies = openApiAdmission({
-    registry,
-    store,
-    kinds,
-    dependencies,
+    ...options,
     authorizer,
-    hasLoadBalancer: options.hasLoadBalancer,
-    mayReplicate: options.mayReplicate,
-    evictAfterSeconds: options.evictAfterSeconds,
-    addressPool: options.addressPool,
-    reservedPorts: options.reservedPorts,
     deniesExternalIPs: () => options.config().denyServiceExternalIPs,
     rbac: rules.reader,
     podSecurity: () => options.config().podSecurity,

@@ -4,27 +4,21 @@
  */
 
 import { dateNow, sleep } from '../../base/host/time.ts';
-import type { Store } from '../../datastore/store.ts';
 import { type ApiObject, decodeFromStore } from '../../kubernetes/api/objects/object-bytes.ts';
-import type { Registry } from '../../kubernetes/api/schemas/registry.ts';
 import { limitedRoles } from '../../kubernetes/apiserver/admission/limited-roles.ts';
+import type { AdmissionOptions } from '../../kubernetes/apiserver/admission/open-admission.ts';
 import { openAdmission } from '../../kubernetes/apiserver/admission/open-admission.ts';
-import type { Plugin } from '../../kubernetes/apiserver/admission/plugin.ts';
-import type { DefaultLevels } from '../../kubernetes/apiserver/admission/pod-security/pod-security.ts';
 import { paramAccess } from '../../kubernetes/apiserver/admission/policies/param-access.ts';
 import type { FindParams } from '../../kubernetes/apiserver/admission/policies/params.ts';
 import type { QuotaStore } from '../../kubernetes/apiserver/admission/resource-quota.ts';
-import type { Authorizer } from '../../kubernetes/apiserver/authorization/authorizer.ts';
 import { sharedAnnotation } from '../../kubernetes/apiserver/authorization/limited-callers.ts';
 import type { RbacReader } from '../../kubernetes/apiserver/authorization/rbac-index.ts';
-import type { WriteDependencies } from '../../kubernetes/apiserver/handlers/dependencies.ts';
 import type { Kinds } from '../../kubernetes/apiserver/handlers/kinds.ts';
 import {
   normalized,
   normalizeObject,
   storageKeyOf,
 } from '../../kubernetes/apiserver/handlers/served-kind.ts';
-import type { Access } from '../../kubernetes/apiserver/http/api-server.ts';
 import { shapeOf } from '../../kubernetes/apiserver/managed-fields/shape.ts';
 import type { Resource } from '../../kubernetes/apiserver/resources/resource.ts';
 import { withAnnotations } from '../../kubernetes/controllers/volumes/local-state.ts';
@@ -32,46 +26,31 @@ import { admitHosts } from '../../kubernetes/network/admit-hosts.ts';
 import { admitAddresses } from '../../kubernetes/network/services/admit-addresses.ts';
 import { readStored } from '../core/stored-reads.ts';
 import { resolveServices } from './service-addresses.ts';
+import type { ApiStorage } from './storage.ts';
 
-export interface ApiAdmissionOptions {
-  readonly registry: Registry;
-  readonly store: Store;
+export interface ApiAdmissionOptions
+  extends Pick<ApiStorage, 'registry' | 'store' | 'dependencies'>,
+    Omit<
+      AdmissionOptions,
+      'reads' | 'quotas' | 'webhooks' | 'findParams' | 'shapeOf' | 'makeSuffix' | 'wait'
+    > {
   readonly kinds: Kinds;
-  readonly dependencies: WriteDependencies;
-  readonly authorizer: () => Promise<Authorizer>;
   readonly rbac: RbacReader;
-  /** How many seconds new pods tolerate a lost node, unless they set their own time. */
-  readonly evictAfterSeconds: () => number;
-  /** Whether the addon `load-balancer` is enabled. Default: false. */
-  readonly hasLoadBalancer?: (() => boolean) | undefined;
-  /** Whether a claim without a class may become replicated. Default: false. */
-  readonly mayReplicate?: (() => boolean) | undefined;
+
   /** The addresses of the addon `load-balancer`. Default: none. */
   readonly addressPool?: (() => readonly string[]) | undefined;
   /** The TCP ports of addons, with their names. Default: none. */
   readonly reservedPorts?: (() => ReadonlyMap<number, string>) | undefined;
-  readonly deniesExternalIPs?: (() => boolean | undefined) | undefined;
-  readonly podSecurity?: DefaultLevels | undefined;
-  /** Admission plugins that run before the webhooks. */
-  readonly more: readonly Plugin[];
 }
 
 const againMilliseconds = 150;
 
-export function openApiAdmission(options: ApiAdmissionOptions): {
-  readonly admission: Access['admission'];
-  readonly close: () => void;
-} {
-  const { registry, store, kinds, dependencies, authorizer, evictAfterSeconds, more } = options;
+export function openApiAdmission(options: ApiAdmissionOptions) {
+  const { registry, store, kinds, dependencies, authorizer, more } = options;
   const reads = readStored(store, kinds);
   const admission = openAdmission({
+    ...options,
     reads,
-    authorizer,
-    evictAfterSeconds,
-    hasLoadBalancer: options.hasLoadBalancer,
-    mayReplicate: options.mayReplicate,
-    deniesExternalIPs: options.deniesExternalIPs,
-    podSecurity: options.podSecurity,
     more: [
       ...more,
       limitedRoles({ ...options, reads, markShared: (name) => markShared(kinds, name) }),

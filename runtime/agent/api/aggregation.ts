@@ -4,38 +4,21 @@
  */
 
 import { type ApiKeys, proxyName } from '../../cluster/keys/api-keys.ts';
-import type { Store } from '../../datastore/store.ts';
 import { checkService } from '../../kubernetes/apiserver/aggregation/check-service.ts';
-import {
-  type Aggregation,
-  openAggregation,
-} from '../../kubernetes/apiserver/aggregation/open-aggregation.ts';
+import { openAggregation } from '../../kubernetes/apiserver/aggregation/open-aggregation.ts';
 import { readRemoteService } from '../../kubernetes/apiserver/aggregation/remote-services.ts';
-import type { Kinds } from '../../kubernetes/apiserver/handlers/kinds.ts';
 import { builtInGroupVersions } from '../../kubernetes/apiserver/resources/built-in.ts';
 import type { ControllersOptions } from '../../kubernetes/controllers/start-controllers.ts';
 import type { Credentials } from '../../peers/trust.ts';
 import { resolveServices } from './service-addresses.ts';
+import type { ApiStorage } from './storage.ts';
 
-export interface ApiAggregationOptions {
-  readonly store: Store;
-  readonly kinds: Kinds;
-  readonly keys: () => ApiKeys;
-  readonly credentials: () => Credentials;
-  readonly onUnreachable: (name: string) => void;
-}
-
-export interface ApiAggregation extends Aggregation {
-  readonly forControllers: Required<Pick<ControllersOptions, 'checkApiService' | 'extensionAuthentication'>>;
-}
-
-export function openApiAggregation({
-  store,
-  kinds,
-  keys,
-  credentials,
-  onUnreachable,
-}: ApiAggregationOptions): ApiAggregation {
+export function openApiAggregation(
+  { store, kinds }: ApiStorage,
+  keys: () => ApiKeys,
+  credentials: () => Credentials,
+  onUnreachable: (name: string) => void,
+) {
   const aggregation = openAggregation({
     store,
     resolve: resolveServices(kinds),
@@ -58,6 +41,6 @@ export function openApiAggregation({
           ? null
           : { clientAuthorities, proxyAuthority, proxyNames: [proxyName] };
       },
-    },
+    } satisfies Partial<ControllersOptions>,
   };
 }

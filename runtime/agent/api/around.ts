@@ -1,8 +1,8 @@
 /** Wraps each request from the network in metrics, the audit (if it is configured) and flow control. */
 
-import { clearTimeout, monotonicNow, setTimeout } from '../../base/host/time.ts';
-import type { Log } from '../../base/logging/log.ts';
-import type { ConfigInForce } from '../../config/cluster-settings.ts';
+import { realClock } from '../../base/clock.ts';
+import { monotonicNow } from '../../base/host/time.ts';
+import type { NodeServices } from '../../components/component.ts';
 import { prefixEnd } from '../../datastore/state-machine/model.ts';
 import type { Store } from '../../datastore/store.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
@@ -10,27 +10,17 @@ import type {
   FlowSchema,
   PriorityLevelConfiguration,
 } from '../../kubernetes/api/schemas/generated/types/api-flowcontrol-v1.ts';
-import type { Registry } from '../../kubernetes/api/schemas/registry.ts';
 import { aroundRequests } from '../../kubernetes/apiserver/flow-control/around-requests.ts';
 import { type FlowControl, openFlowControl } from '../../kubernetes/apiserver/flow-control/flow-control.ts';
 import type { Kinds } from '../../kubernetes/apiserver/handlers/kinds.ts';
-import { type Around, nested } from '../../kubernetes/apiserver/http/around.ts';
+import { nested } from '../../kubernetes/apiserver/http/around.ts';
 import { measureFlows } from '../../kubernetes/apiserver/metrics/flow-metrics.ts';
-import { type Metric, openCounter } from '../../kubernetes/apiserver/metrics/metric-types.ts';
+import { openCounter } from '../../kubernetes/apiserver/metrics/metric-types.ts';
 import { measureRequests } from '../../kubernetes/apiserver/metrics/request-metrics.ts';
 import type { RequestInfo } from '../../kubernetes/apiserver/request/request-info.ts';
 import { type MirrorHandlers, mirrorObjects } from '../../kubernetes/apiserver/storage/mirror.ts';
 import { followAudit } from './audit/follow-audit.ts';
-
-export interface ApiMiddlewareOptions {
-  readonly config: () => ConfigInForce;
-  readonly store: Store;
-  readonly kinds: Kinds;
-  readonly registry: Registry;
-  readonly log: Log;
-  /** Milliseconds since 1970. */
-  readonly nowMilliseconds: () => number;
-}
+import type { ApiStorage } from './storage.ts';
 
 /**
  * These limits are those of kube-apiserver, which runs up to 400 reading and 200 writing requests at the same
@@ -39,33 +29,28 @@ export interface ApiMiddlewareOptions {
 const totalSeats = 600;
 const maxWaitMilliseconds = 15_000;
 
-export function openApiMiddleware(options: ApiMiddlewareOptions): {
-  readonly around: Around;
-  readonly aroundRefusals: Around;
-  readonly metrics: readonly Metric[];
-  readonly warnings: () => readonly string[];
-  readonly close: () => Promise<void>;
-} {
+export function openApiMiddleware({ store, kinds, registry }: ApiStorage, services: NodeServices) {
+  const { config, log, members } = services;
   const flows = measureFlows();
   const control = openFlowControl({
     meter: flows.meter,
     totalSeats,
     maxWaitMilliseconds,
-    nowMilliseconds: () => monotonicNow(),
-    after: (milliseconds, run) => {
-      const timer = setTimeout(run, milliseconds);
-      return () => clearTimeout(timer);
-    },
+    nowMilliseconds: realClock.now,
+    after: realClock.after,
   });
-  const stopFollowing = followFlows(options.store, control);
-  const counts = countObjects(options.store, options.kinds);
-  const requests = measureRequests(options.kinds, () => monotonicNow());
+  const stopFollowing = followFlows(store, control);
+  const counts = countObjects(store, kinds);
+  const requests = measureRequests(kinds, () => monotonicNow());
   const events = openCounter({
     name: 'apiserver_audit_event_total',
     help: 'Number of audit events that were written to the audit log.',
     labels: [],
   });
-  const audit = followAudit(options, events.of().add);
+  const audit = followAudit(
+    { config, registry, log, nowMilliseconds: members.nowMilliseconds },
+    events.of().add,
+  );
   const around = [requests.around, audit.around, aroundRequests(control, counts), requests.aroundWork];
   return {
     around: nested(around),

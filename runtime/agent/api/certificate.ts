@@ -7,10 +7,11 @@
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import path from 'node:path';
+import { realClock } from '../../base/clock.ts';
 import { writeFileDurably } from '../../base/files/durable.ts';
 import { readFileSync } from '../../base/host/files.ts';
-import { clearTimeout, setTimeout } from '../../base/host/time.ts';
 import type { Log } from '../../base/logging/log.ts';
+import { repeat, Trigger } from '../../base/repeat.ts';
 import { apiAddresses } from '../../cluster/certificates/api-names.ts';
 import { endOf } from '../../cluster/certificates/authority-end.ts';
 import type { createServingRequest } from '../../cluster/certificates/certificates.ts';
@@ -60,8 +61,8 @@ export class ApiCertificate {
   #credentials: Credentials | null = null;
   /** The certificate in PEM; null if there is none. */
   #serving: string | null;
-  #timer: NodeJS.Timeout | undefined;
-  #isClosed = false;
+  readonly #renewed = new Trigger();
+  readonly #closed = new AbortController();
   #wasRefused = false;
   #isSignedSinceStart = false;
   /** The inputs of the last successful check, so that the same signature is not verified again and again. */
@@ -78,14 +79,15 @@ export class ApiCertificate {
    * @returns the certificate to serve with
    */
   use(credentials: Credentials): ServerCertificate {
+    const isFirst = this.#credentials === null;
     this.#credentials = credentials;
-    this.#lookIn(0);
+    if (isFirst) this.#keepLooking();
+    else this.#renewed.fire();
     return this.#current(credentials);
   }
 
   close(): void {
-    this.#isClosed = true;
-    clearTimeout(this.#timer);
+    this.#closed.abort();
   }
 
   #current(credentials: Credentials): ServerCertificate {
@@ -94,25 +96,19 @@ export class ApiCertificate {
     return { privateKey, certificate: fits ? (this.#serving as string) : certificate, caCertificate };
   }
 
-  #lookIn(milliseconds: number): void {
-    clearTimeout(this.#timer);
-    if (this.#isClosed) return;
-    this.#timer = setTimeout(() => {
-      this.#look().then(
-        (next) => this.#lookIn(next),
-        (error: unknown) => {
-          const isRefused = error instanceof SigningRefused;
-          if (isRefused && !this.#wasRefused) this.#options.log.warn(refusalText(error.message));
-          this.#wasRefused ||= isRefused;
-          this.#lookIn(isRefused ? refusedMilliseconds : lookMilliseconds);
-        },
-      );
-    }, milliseconds);
-    this.#timer.unref();
+  #keepLooking(): void {
+    const loop = { clock: realClock, signal: this.#closed.signal, watches: [this.#renewed] };
+    void repeat({ ...loop, everyMilliseconds: lookMilliseconds }, () =>
+      this.#look().catch((error: unknown) => {
+        if (!(error instanceof SigningRefused)) return lookMilliseconds;
+        if (!this.#wasRefused) this.#options.log.warn(refusalText(error.message));
+        this.#wasRefused = true;
+        return refusedMilliseconds;
+      }),
+    );
   }
 
-  /** @returns the milliseconds until the next check */
-  async #look(): Promise<number> {
+  async #look(): Promise<void> {
     const { own, sign, createRequest, log, onChange } = this.#options;
     const credentials = this.#credentials as Credentials;
     const wanted = wantedNames(own());
@@ -124,11 +120,11 @@ export class ApiCertificate {
         !this.#endsEarly(this.#serving))
     ) {
       this.#checked = inputs;
-      return lookMilliseconds;
+      return;
     }
     const request = await createRequest(credentials.privateKey, wanted);
     const signed = await sign({ request, usages, validSeconds });
-    if (this.#isClosed) return lookMilliseconds;
+    if (this.#closed.signal.aborted) return;
     this.#serving = signed;
     this.#isSignedSinceStart = true;
     onChange(this.#current(this.#credentials as Credentials));
@@ -139,7 +135,6 @@ export class ApiCertificate {
       // Use the certificate anyway. After a restart, the agent requests a new one.
       log.warn({ reason: String(error) }, 'the certificate of the Kubernetes API could not be stored');
     }
-    return lookMilliseconds;
   }
 
   /**

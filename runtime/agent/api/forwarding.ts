@@ -22,11 +22,6 @@ import { apiPortOf } from '../../kubernetes/controllers/nodes/node-ports.ts';
 import { endpointHeader } from '../../kubernetes/node/connections/choose-endpoint.ts';
 import type { Credentials } from '../../peers/trust.ts';
 
-export interface Forwarding {
-  readonly forward: (nodeName: string, request: HttpRequest, user: UserInfo) => Promise<HttpAnswer>;
-  readonly close: () => void;
-}
-
 export interface ForwardingOptions {
   readonly credentials: () => Credentials;
   /** The member's address; null if there is no such member. */
@@ -50,19 +45,16 @@ export function portOfNode(kinds: Kinds): ForwardingOptions['portOf'] {
   };
 }
 
-export function openForwarding(options: ForwardingOptions): Forwarding {
+export function openForwarding(options: ForwardingOptions) {
   const callers = new Map<string, ServiceCaller>();
-  const callerOf = (nodeName: string): ServiceCaller => {
-    const known = callers.get(nodeName) ?? openCaller(options, nodeName);
-    callers.set(nodeName, known);
-    return known;
-  };
+
   return {
-    forward: async (nodeName, request, user) => {
+    forward: async (nodeName: string, request: HttpRequest, user: UserInfo): Promise<HttpAnswer> => {
       if (options.hostOf(nodeName) === null)
         throw new ApiError('ServiceUnavailable', `node ${nodeName} is currently not a member of the cluster`);
       const headers = [...headersToPassOn(request, forMembers), ...forwardedHeaders(request)];
-      const caller = callerOf(nodeName);
+      const caller = callers.get(nodeName) ?? openCaller(options, nodeName);
+      callers.set(nodeName, caller);
       try {
         // The answer has no time limit: a pod may take any time to answer a proxied request.
         return await passRequest(caller, apiService(options), user, { request, headers });

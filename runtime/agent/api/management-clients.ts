@@ -2,7 +2,8 @@
  * Limits the clients of the management ports to those of `node.managementFrom`. Members and pods always pass.
  * It is no component, because the rules must be in force before the API listens, and also without an API.
  */
-import type { Clock } from '../../base/clock.ts';
+
+import { realClock } from '../../base/clock.ts';
 import { readTunnelName } from '../../base/files/tunnel-files.ts';
 import { type AskHelper, askHelper } from '../../base/helper.ts';
 import { existsSync } from '../../base/host/files.ts';
@@ -19,14 +20,6 @@ import { keepTables } from '../../kubernetes/network/kept-tables.ts';
 import { installPaths } from '../../machine/install/paths.ts';
 import { parseEndpoint } from '../../peers/address-book.ts';
 
-export interface ManagementOptions {
-  readonly config: () => LiveConfig;
-  readonly view: () => Promise<ClusterView>;
-  readonly clock: Clock;
-  readonly log: Log;
-  readonly signal: AbortSignal;
-}
-
 export interface ManagementClients {
   /** Resolves when the ports may be opened. Null if they need not wait. */
   readonly ready: Promise<void> | null;
@@ -35,8 +28,13 @@ export interface ManagementClients {
 
 const membersMilliseconds = 1_000;
 
-export function limitManagementClients(options: ManagementOptions): ManagementClients {
-  const { config, view, clock, log, signal } = options;
+export function limitManagementClients(
+  config: () => LiveConfig,
+  view: () => Promise<ClusterView>,
+  log: Log,
+  signal: AbortSignal,
+): ManagementClients {
+  const clock = realClock;
   const { node, containers, dataDirectory } = config();
   const sources = node.managementFrom;
   const ask: AskHelper = (request) => askHelper(request, containers.helper);

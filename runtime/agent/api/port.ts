@@ -4,7 +4,6 @@
  */
 
 import { isIP } from 'node:net';
-import { realClock } from '../../base/clock.ts';
 import { os } from '../../base/host/system.ts';
 import { clearInterval, monotonicNow, setInterval } from '../../base/host/time.ts';
 import type { Log } from '../../base/logging/log.ts';
@@ -93,8 +92,7 @@ export class ApiPort {
       service: () => this.#running,
       hasQuorum: () => cluster.serving.obstacle === null,
     };
-    const { signal } = this.#closed;
-    this.#clients = limitManagementClients({ ...node, view: cluster.view, clock: realClock, log, signal });
+    this.#clients = limitManagementClients(node.config, cluster.view, log, this.#closed.signal);
     this.#mayOpen = this.#clients.ready === null;
     void this.#clients.ready?.then(() => {
       this.#mayOpen = true;

@@ -5,7 +5,7 @@ import { randomFraction } from '../../base/host/random.ts';
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
 import { mayReplicate } from '../../components/storage/default-class/may-replicate.ts';
 import { floatingAddresses } from '../../config/addons/address-pool.ts';
-import { askStore, type Serving } from '../../datastore/etcd/serving-condition.ts';
+import type { Serving } from '../../datastore/etcd/serving-condition.ts';
 import { type ApiServerOptions, apiServer } from '../../kubernetes/apiserver/http/api-server.ts';
 import { nested } from '../../kubernetes/apiserver/http/around.ts';
 import { measureAccess } from '../../kubernetes/apiserver/metrics/access-metrics.ts';
@@ -38,16 +38,13 @@ export type OpenServer = ReturnType<typeof openServer>;
 export function openServer(components: NodeComponents, keys: () => ApiKeys, serving: Serving) {
   const { services, candidate } = components;
   const { credentials, members, clock, log } = services;
-  const { nowMilliseconds } = members;
+
   const config = services.config();
   const storage = openApiStorage(services, keys);
   const { registry, store, kinds, dependencies } = storage;
   const access = openApiAccess({
-    registry,
-    store,
+    ...storage,
     log,
-    kinds,
-    dependencies,
     credentials,
     keys,
     team: () => services.config().team,
@@ -58,16 +55,9 @@ export function openServer(components: NodeComponents, keys: () => ApiKeys, serv
     evictAfterSeconds: () => services.config().cluster.evictAfterSeconds,
     config: () => services.config().api,
     nodeName: members.nodeName,
-    nowMilliseconds,
+    nowMilliseconds: members.nowMilliseconds,
   });
-  const middleware = openApiMiddleware({
-    config: services.config,
-    store,
-    kinds,
-    registry,
-    log,
-    nowMilliseconds,
-  });
+  const middleware = openApiMiddleware(storage, services);
   const measured = measureAccess(access);
   const authenticateForShutdown = withRecentTokens(
     measured.access.authenticate,
@@ -75,13 +65,7 @@ export function openServer(components: NodeComponents, keys: () => ApiKeys, serv
   );
   const queues = measureQueues();
   const health = measureHealth();
-  const aggregation = openApiAggregation({
-    store,
-    kinds,
-    keys,
-    credentials,
-    onUnreachable: (name) => void reportFailure(name),
-  });
+  const aggregation = openApiAggregation(storage, keys, credentials, (name) => void reportFailure(name));
   const connections = openConnections(components, kinds, openMetricPages(components, queues.metrics));
   const { lockOf } = candidate;
   const locks = { controllers: lockOf('controllers'), workloads: lockOf('workloads') };
@@ -112,7 +96,7 @@ export function openServer(components: NodeComponents, keys: () => ApiKeys, serv
     special: {
       ...access.special,
       ...subresources,
-      ...componentStatuses({ askStore: () => askStore(store), locks }),
+      ...componentStatuses(store, locks),
     },
     serving,
     aggregation: withMetricsApi(aggregation, { registry, client, isOnline: members.isOnline }),

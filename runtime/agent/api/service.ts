@@ -11,7 +11,6 @@ import type { ClusterView } from '../../components/nodes/members.ts';
 import { realClock as storeClock } from '../../datastore/clock.ts';
 import { compactHistory } from '../../datastore/etcd/compact-history.ts';
 import type { Serving } from '../../datastore/etcd/serving-condition.ts';
-import type { ApiServer } from '../../kubernetes/apiserver/http/api-server.ts';
 import { keepEncrypted } from '../../kubernetes/apiserver/storage/encryption/keep-encrypted.ts';
 import { apiClient } from '../../kubernetes/client/api-client.ts';
 import { masterUser } from '../../kubernetes/client/open-context.ts';
@@ -28,15 +27,7 @@ import { tellRestart } from './restart-event.ts';
 import { type OpenServer, openServer } from './server.ts';
 import { supportReport } from './support-reports.ts';
 
-export interface ApiService extends ApiServer {
-  /** Answers a request to the port for metrics. */
-  readonly handleMetricsPort: ApiServer['handle'];
-  /** Returns problems such as failed updates, and manifests and settings that are not applied. */
-  problems(): Promise<readonly Problem[]>;
-  /** Returns a part of the support bundle. */
-  supportReport(part: ValidParams<'support.report'>['part']): Promise<string>;
-  close(): Promise<void>;
-}
+export type ApiService = ReturnType<typeof openApiService>;
 
 export interface ApiServiceOptions {
   readonly keys: () => ApiKeys;
@@ -57,7 +48,7 @@ export interface ApiCluster {
   readonly serving: Serving;
 }
 
-export function openApiService(options: ApiServiceOptions): ApiService {
+export function openApiService(options: ApiServiceOptions) {
   const { keys, cluster, components } = options;
   const { config, store, nodeName, observeNode, clock, log } = components.services;
   const { dataDirectory, node, datastore } = config();
@@ -74,13 +65,15 @@ export function openApiService(options: ApiServiceOptions): ApiService {
   const stopCompacting = datastore.etcd ? compactHistory(store, storeClock) : () => {};
   return {
     ...server,
+    /** Answers a request to the port for metrics. */
     handleMetricsPort: api.handleKubelet,
-    problems: async () => [
+    /** Returns problems such as failed updates, and manifests and settings that are not applied. */
+    problems: async (): Promise<readonly Problem[]> => [
       ...(await components.runner.clusterProblems()),
       ...api.warnings().map((text) => problemOf('AuditLogIncomplete', thisNode, text)),
       ...listedProblems('SettingNotInForce', thisNode, settingsWarnings(dataDirectory, node)),
     ],
-    supportReport: (part) =>
+    supportReport: (part: ValidParams<'support.report'>['part']) =>
       supportReport({ client, server, dataDirectory, use: components.node()?.use() ?? null }, part),
     close: async () => {
       closing.abort();

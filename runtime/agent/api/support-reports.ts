@@ -65,19 +65,15 @@ async function orReason(text = Promise.resolve('This node runs no containers.\n'
 
 async function describeFailures({ client, server }: SupportSources): Promise<string> {
   const failed: { readonly title: string; readonly isReady: boolean; readonly pod: Pod }[] = [];
-  let next = '';
-  do {
-    const page = await client.list({ ...resources.pods, namespace: '' }, { limit: pageSize, continue: next });
-    for (const pod of page.items)
-      for (const one of containersOf(pod)) {
-        if (one.state?.terminated?.exitCode === 0 ? !one.restartCount : one.ready && !one.restartCount)
-          continue;
-        const { namespace = '', name = '' } = pod.metadata;
-        const alone = { metadata: { namespace, name }, status: { containerStatuses: [one] } };
-        failed.push({ title: `${namespace}/${name}, container ${one.name}`, isReady: one.ready, pod: alone });
-      }
-    next = page.continue;
-  } while (next !== '');
+  for await (const pod of listAll(client, resources.pods))
+    for (const one of containersOf(pod as Pod)) {
+      if (one.state?.terminated?.exitCode === 0 ? !one.restartCount : one.ready && !one.restartCount)
+        continue;
+      const { namespace = '', name = '' } = pod.metadata;
+      const alone = { metadata: { namespace, name }, status: { containerStatuses: [one] } };
+      failed.push({ title: `${namespace}/${name}, container ${one.name}`, isReady: one.ready, pod: alone });
+    }
+
   // After a power cut, every container has restarted. Those that still fail come first.
   const chosen = failed.sort((a, b) => Number(a.isReady) - Number(b.isReady)).slice(0, maxFailures);
   const texts = chosen.map(
@@ -92,17 +88,21 @@ async function listLines(
   describe: (object: ApiObject) => object,
 ): Promise<string> {
   let text = '';
+  for await (const item of listAll(client, resource)) {
+    const line = `${stringifyJson(describe(item))}\n`;
+    if (text.length + line.length > maxCharacters) return `${text}{"truncated":true}\n`;
+    text += line;
+  }
+  return text;
+}
+
+async function* listAll(client: SupportSources['client'], resource: ResourceName): AsyncGenerator<ApiObject> {
   let next = '';
   do {
     const page = await client.list({ ...resource, namespace: '' }, { limit: pageSize, continue: next });
-    for (const item of page.items) {
-      const line = `${stringifyJson(describe(item))}\n`;
-      if (text.length + line.length > maxCharacters) return `${text}{"truncated":true}\n`;
-      text += line;
-    }
+    yield* page.items;
     next = page.continue;
   } while (next !== '');
-  return text;
 }
 
 /**

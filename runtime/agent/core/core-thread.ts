@@ -4,7 +4,7 @@
  * matters because the core is most of the agent's code, and the other threads do not need it.
  */
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
-import { raisePriority, resetPriority } from './thread-priority.ts';
+import { coreNiceness, ordinaryNiceness, setNiceness } from './thread-priority.ts';
 
 if (parentPort === null) throw new Error('core-thread.ts runs only as a worker thread');
 
@@ -14,22 +14,22 @@ const roles: Readonly<Record<string, (port: MessagePort) => Promise<void>>> = {
     runStorageThread(port);
   },
   certificates: async (port) => {
-    resetPriority();
+    setNiceness(ordinaryNiceness);
     const { runCertificateThread } = await import('../../cluster/certificates/thread.ts');
     runCertificateThread(port);
   },
   manifests: async (port) => {
-    resetPriority();
+    setNiceness(ordinaryNiceness);
     const { runJobs } = await import('../../base/threads/jobs.ts');
     runJobs(port, () => import('../../components/manifests/read/fetch/fetch-source.ts'));
   },
   siteCertificates: async (port) => {
-    resetPriority();
+    setNiceness(ordinaryNiceness);
     const { runJobs } = await import('../../base/threads/jobs.ts');
     runJobs(port, () => import('../../components/certificates/signing.ts'));
   },
   core: async (port) => {
-    raisePriority();
+    setNiceness(coreNiceness);
     const { runCore } = await import('./run-core.ts');
     runCore(port, workerData.config, workerData.storePort);
     const { settleAfterStart } = await import('../settle.ts');

@@ -8,7 +8,6 @@ import type { ClusterStatus, Formation } from '../../admin/protocol.ts';
 import { AdminRefusal } from '../../admin/server.ts';
 import { makeDirectoryDurably } from '../../base/files/durable.ts';
 import { clearInterval, setInterval } from '../../base/host/time.ts';
-import type { Log } from '../../base/logging/log.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { thisNode } from '../../base/problems/problem.ts';
 import { listedProblems } from '../../base/problems/sentences.ts';
@@ -35,7 +34,7 @@ import { Upkeep } from '../member/upkeep.ts';
 import type { FromCore } from './core-protocol.ts';
 import { CoreState } from './core-state.ts';
 import { openExternalStore } from './data-store.ts';
-import type { MainAsker } from './main-asker.ts';
+import type { MainThread } from './main-thread.ts';
 import { OperatorAccess } from './operator-access.ts';
 import { readMembership } from './read-membership.ts';
 import { servePeerPort } from './serve-peer-port.ts';
@@ -45,21 +44,13 @@ import { Succession } from './succession.ts';
 
 const statusTextMilliseconds = 2_000;
 
-/** The objects that are opened before the core exists. */
-interface Opened {
-  readonly lock: DataDirectoryLock;
-  readonly main: MainAsker;
-  readonly externalStore: Store | null;
-  readonly send: (message: FromCore) => void;
-}
-
 export class Core {
   readonly #node: CoreState;
   readonly #operators: OperatorAccess;
   readonly #fingerprint: string;
   readonly #lock: DataDirectoryLock;
   readonly #refusals: RefusalLog;
-  readonly #main: MainAsker;
+
   readonly #externalStore: Store | null;
   readonly #send: (message: FromCore) => void;
   #peerPort!: PeerPort;
@@ -74,47 +65,37 @@ export class Core {
   readonly upkeep: Upkeep;
 
   /** Starts a node. Rejects with an error whose message is for a person. */
-  static async start(
-    config: ConfigInForce,
-    log: Log,
-    { send, main }: { readonly send: (message: FromCore) => void; readonly main: MainAsker },
-    fail: (error: unknown) => void,
-  ): Promise<Core> {
+  static async start(config: ConfigInForce, main: MainThread): Promise<Core> {
     makeDirectoryDurably(config.dataDirectory);
     const lock = lockDataDirectory(config.dataDirectory);
     try {
-      const core = new Core(
-        config,
-        log,
-        { lock, main, send, externalStore: await openExternalStore(config) },
-        fail,
-      );
+      const core = new Core(config, main, lock, await openExternalStore(config));
       await core.#open();
-      core.#serve();
+      core.#statusTimer = setInterval(() => core.#tellStatus(), statusTextMilliseconds);
+      main.send({ type: 'ready' });
       return core;
     } catch (error) {
       throw error instanceof DamagedError ? startAgainBlank(config.dataDirectory, error) : error;
     }
   }
 
-  #serve(): void {
-    this.#statusTimer = setInterval(() => this.#tellStatus(), statusTextMilliseconds);
-    this.#send({ type: 'ready' });
-  }
-
-  private constructor(config: ConfigInForce, log: Log, opened: Opened, fail: (error: unknown) => void) {
-    this.#node = new CoreState(config, log, fail);
+  private constructor(
+    config: ConfigInForce,
+    main: MainThread,
+    lock: DataDirectoryLock,
+    externalStore: Store | null,
+  ) {
+    this.#node = new CoreState(config, main.log, main.fail);
     this.#succession = new Succession(this.#node);
     this.#operators = new OperatorAccess(this.#node, {
-      status: () => this.#main.askStatus(),
+      status: () => main.askStatus(),
       certificate: async (params) => this.requests().operatorCertificate(params),
     });
     this.#fingerprint = fingerprintOf(this.#node.identity.publicKey);
-    this.#lock = opened.lock;
-    this.#main = opened.main;
-    this.#refusals = new RefusalLog(log);
-    this.#externalStore = opened.externalStore;
-    this.#send = opened.send;
+    this.#lock = lock;
+    this.#refusals = new RefusalLog(main.log);
+    this.#externalStore = externalStore;
+    this.#send = main.send;
     this.upkeep = new Upkeep(this.#node, () => this.#operators.team);
   }
 
@@ -182,14 +163,14 @@ export class Core {
   }
 
   async #open(): Promise<void> {
-    const { log, identity } = this.#node;
+    const { config, log, identity } = this.#node;
     const membership = await readMembership(this.#node);
-    this.#peerPort = await servePeerPort({
-      node: this.#node,
-      forming: () => this.#forming,
-      operators: this.#operators.listener,
-      refusals: this.#refusals,
-    });
+    this.#peerPort = await servePeerPort(
+      this.#node,
+      () => this.#forming,
+      this.#operators.listener,
+      this.#refusals,
+    );
     log.info(
       { id: identity.id, name: identity.name, version, port: this.#peerPort.port },
       'node agent started',
@@ -207,25 +188,22 @@ export class Core {
       succession: this.#succession,
       becomeMember: (joined, members) => this.#becomeMember(joined, members),
     });
-    this.#startDiscovery();
+    const own = { id: identity.id, clusterName: config.cluster.name, port: this.#peerPort.port };
+    this.#discovery = startDiscovery(config, own, log, (hint) => this.#forming.addCandidate(hint));
   }
 
   async #becomeMember(membership: Membership, members: EnrolAnswer['members']): Promise<void> {
-    const { candidates, certificates, config, fail, identity, keys, log } = this.#node;
+    const { config, fail, keys, log } = this.#node;
     this.#node.isOpeningMember = true;
     this.#node.member = await MemberNode.open({
-      config,
-      identity,
+      ...this.#node,
       membership,
       members,
       port: this.#peerPort.port,
-      log,
-      certificates,
       secretKeys: config.cluster.secret === undefined ? null : keys,
       onSecretKept: () => {
         this.#isSecretKept = true;
       },
-      candidates,
       onSearching: (searching) => this.#discovery?.setEager(searching),
       problems: () => this.#problems(),
       onRenewed: (credentials) => this.#setCredentials(credentials),
@@ -253,12 +231,6 @@ export class Core {
     this.#send({ type: 'credentials', credentials: plain });
     this.#node.authorities = caCertificate;
     this.#peerPort.setCredentials(credentials);
-  }
-
-  #startDiscovery(): void {
-    const { config, identity, log } = this.#node;
-    const own = { id: identity.id, clusterName: config.cluster.name, port: this.#peerPort.port };
-    this.#discovery = startDiscovery(config, own, log, (hint) => this.#forming.addCandidate(hint));
   }
 
   #problems(): readonly Problem[] {

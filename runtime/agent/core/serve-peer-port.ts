@@ -12,16 +12,13 @@ import type { OperatorListener } from '../administration/operator-listener.ts';
 import type { RefusalLog } from '../member/refusal-log.ts';
 import type { CoreState } from './core-state.ts';
 
-export interface PeerPortParts {
-  readonly node: CoreState;
-  /** A function, because formation begins after the port is open. */
-  readonly forming: () => Forming;
-  readonly operators: OperatorListener;
-  readonly refusals: RefusalLog;
-}
-
-export function servePeerPort(parts: PeerPortParts): Promise<PeerPort> {
-  const { node, forming, operators, refusals } = parts;
+/** @param forming a function, because formation begins after the port is open */
+export function servePeerPort(
+  node: CoreState,
+  forming: () => Forming,
+  operators: OperatorListener,
+  refusals: RefusalLog,
+): Promise<PeerPort> {
   return openPeerPort(node.config.peers, (name) => findKey(node, name), {
     onRaft: (socket, peer) =>
       node.member ? node.member.listener.acceptRaft(socket, peer) : socket.destroy(),
@@ -29,7 +26,7 @@ export function servePeerPort(parts: PeerPortParts): Promise<PeerPort> {
     onEnrolment: (socket, name) => {
       const from = { remoteAddress: socket.remoteAddress ?? '', tokenId: tokenIdOf(name) };
       serveRpc(socket, strangerFrameLimitBytes, (method, params) =>
-        serveEnrolment(parts, method, params, from),
+        serveEnrolment(node, forming, method, params, from),
       );
     },
     operators,
@@ -53,7 +50,8 @@ function findKey(node: CoreState, name: string): Buffer | null {
 }
 
 async function serveEnrolment(
-  { node, forming }: PeerPortParts,
+  node: CoreState,
+  forming: () => Forming,
   method: string,
   params: Record<string, unknown>,
   { remoteAddress, tokenId }: { readonly remoteAddress: string; readonly tokenId: string | null },

@@ -2,11 +2,10 @@
 
 import { systemVersion } from '../../base/version.ts';
 import type { EnrolAnswer } from '../../cluster/enrolment/enrolment.ts';
-import type { AskForUpdate } from '../../cluster/enrolment/update-exchange.ts';
+import type { FormingOptions } from '../../cluster/forming/forming.ts';
 import { Forming } from '../../cluster/forming/forming.ts';
 import { type Membership, saveMembership } from '../../cluster/members/membership.ts';
 import { readPredecessors } from '../../cluster/members/roster.ts';
-import type { Charter } from '../../cluster/vouchers/proof.ts';
 import type { BlankUpdate } from '../../components/rollout/blank/blank-update.ts';
 import { readImageFactsIfValid } from '../../machine/updates/device.ts';
 import type { PeerPort } from '../../peers/listener.ts';
@@ -30,25 +29,24 @@ export function startForming(
   const token = parseToken(node.config.cluster.token ?? '');
   const { mdns, addresses, domain } = node.config.discovery;
   let update: Promise<BlankUpdate> | undefined;
-  const options = {
+  const options: FormingOptions = {
+    ...node,
     clusterName: node.config.cluster.name,
     expect: node.config.cluster.expect,
     discovers: mdns || addresses.length > 0 || domain !== undefined,
     objection: objectToFounding(token !== null, node.config.dataDirectory),
-    guard: node.guard,
+
     pinnedCa: token?.caHash ?? null,
-    identity: node.identity,
+
     version: systemVersion,
     port: () => port.port,
     keys: () => node.provedKeys(),
-    log: node.log,
-    certificates: node.certificates,
-    candidates: node.candidates,
-    onMember: async (membership: Membership, members: EnrolAnswer['members']): Promise<void> => {
+
+    onMember: async (membership, members) => {
       saveMembership(node.config.dataDirectory, node.config.cluster.name, membership);
       await becomeMember(membership, members).catch((error: unknown) => node.fail(error));
     },
-    updateFirst: async (members: readonly AskForUpdate[]) => {
+    updateFirst: async (members) => {
       if (readImageFactsIfValid() === null) return { isWaiting: false, text: '' };
       update ??= import('../../components/rollout/blank/real-blank.ts').then(({ openBlankUpdate }) =>
         openBlankUpdate(node.config, node.log),
@@ -57,7 +55,7 @@ export function startForming(
     },
     charter: () => node.member?.charter() ?? null,
     predecessors: () => (node.member === null ? [] : readPredecessors(node.member.view)),
-    onSuperseded: (successor: string, charter: Charter | null): void => succession.follow(successor, charter),
+    onSuperseded: (successor, charter) => succession.follow(successor, charter),
   };
   return new Forming(options, clusterId);
 }

@@ -6,23 +6,12 @@
 import { readlinkSync } from '../../base/host/files.ts';
 import { os } from '../../base/host/system.ts';
 
-const coreNiceness = -5;
-const ordinaryNiceness = 0;
+export const coreNiceness = -5;
+/** For the threads that the core starts, so that they do not take processor time from it. */
+export const ordinaryNiceness = 0;
 
-/** Raises the priority of the calling thread. Without permission nothing changes. */
-export function raisePriority(): void {
-  setNiceness(coreNiceness);
-}
-
-/**
- * Resets the inherited priority of a thread that the core has started, so that the new thread does not take
- * processor time from the core.
- */
-export function resetPriority(): void {
-  setNiceness(ordinaryNiceness);
-}
-
-function setNiceness(niceness: number): void {
+/** Applies to the calling thread. Without permission nothing changes. */
+export function setNiceness(niceness: number): void {
   try {
     const [, thread] = /\/task\/(\d+)$/.exec(readlinkSync('/proc/thread-self')) ?? [];
     if (thread !== undefined) os.setPriority(Number(thread), niceness);

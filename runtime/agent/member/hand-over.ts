@@ -4,20 +4,13 @@
  * limited, because a node that was told to stop must stop.
  */
 
-import { monotonicNow, setTimeout } from '../../base/host/time.ts';
-import type { Log } from '../../base/logging/log.ts';
+import { monotonicNow, sleep } from '../../base/host/time.ts';
 import { chooseHeir } from '../../cluster/heir.ts';
 import type { LeaderDuties } from '../../cluster/leader-duties.ts';
+import type { MemberContext } from '../../cluster/member-context.ts';
 import type { Reporter } from '../../cluster/members/reporter.ts';
 import type { Replica } from '../../datastore/replica.ts';
 import type { NodeId, RaftStatus } from '../../raft/types.ts';
-
-export interface HandOverParts {
-  readonly replica: Replica;
-  readonly reporter: Reporter;
-  readonly duties: LeaderDuties;
-  readonly log: Log;
-}
 
 /**
  * After this time, the node stops in any case. systemd gives the agent 30 s to stop, and closing needs some
@@ -27,15 +20,18 @@ const limitMilliseconds = 20_000;
 const pauseMilliseconds = 50;
 
 /** Resolves when the node may stop. Never rejects. */
-export async function handOver(parts: HandOverParts): Promise<void> {
-  const { replica, reporter } = parts;
+export async function handOver(
+  { replica, log }: MemberContext,
+  reporter: Reporter,
+  duties: LeaderDuties,
+): Promise<void> {
   const startedAt = monotonicNow();
   let lastLed = startedAt;
   let gave = false;
   const logNewLeader = (): void => {
     const leader = reporter.leader();
     if (!gave || leader === null || leader === replica.status().id) return;
-    parts.log.info({ to: leader }, 'leadership handed over');
+    log.info({ to: leader }, 'leadership handed over');
     gave = false;
   };
   reporter.leave();
@@ -46,11 +42,12 @@ export async function handOver(parts: HandOverParts): Promise<void> {
     // Give up if there has been no leader for three election timeouts, because only a leader can change
     // roles.
     if (monotonicNow() - lastLed > 3 * replica.electionMilliseconds) return;
-    const mayStop = status.role === 'leader' ? giveLeadership(parts, status) : await reporter.asksToLeave();
+    const mayStop =
+      status.role === 'leader' ? giveLeadership(replica, duties, status) : await reporter.asksToLeave();
     // Log here too, because this node may have learnt of the new leader only during `asksToLeave`.
     logNewLeader();
     if (mayStop) return;
-    await new Promise((resolve) => setTimeout(resolve, pauseMilliseconds));
+    await sleep(pauseMilliseconds);
   }
 }
 
@@ -58,10 +55,10 @@ export async function handOver(parts: HandOverParts): Promise<void> {
  * Tries to make another voter the leader. Returns true if this node may stop immediately. That is the case
  * when all other voters are stopping too and no standby can replace this node.
  */
-function giveLeadership({ replica, duties }: HandOverParts, status: RaftStatus): boolean {
-  const isLeaving = (id: NodeId): boolean => duties.isLeaving(id);
+function giveLeadership(replica: Replica, duties: LeaderDuties, status: RaftStatus): boolean {
+  const isLeaving = (id: NodeId): boolean => duties.observer.isLeaving(id);
   const heir = chooseHeir(status, replica.electionMilliseconds / replica.tickMilliseconds, isLeaving, (id) =>
-    duties.isWitness(id),
+    duties.observer.isWitness(id),
   );
   if (heir === null)
     return !status.configuration.voters.some((id) => mayStay(id)) && duties.mayLeave(status.id);

@@ -129,14 +129,14 @@ export function openMemberContext(
  * whether the version is on trial. Once that function has returned false, it does not check again, because no
  * new trial begins before the machine restarts.
  */
-function watchTrial(read: () => { readonly state: string } | null = readSystemStatus): () => boolean {
+function watchTrial(): () => boolean {
   let isOnTrial = true;
   let lookedMilliseconds = Number.NEGATIVE_INFINITY;
   return () => {
     const now = monotonicNow();
     if (isOnTrial && now - lookedMilliseconds >= lookEveryMilliseconds) {
       lookedMilliseconds = now;
-      isOnTrial = read()?.state === 'trial';
+      isOnTrial = readSystemStatus()?.state === 'trial';
     }
     return isOnTrial;
   };

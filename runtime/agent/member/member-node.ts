@@ -56,12 +56,10 @@ const statusMilliseconds = 3_000;
 export class MemberNode {
   readonly #options: MemberNodeOptions;
   readonly #context: MemberContext;
-  readonly #core: ReplicatedCore;
-  readonly #storage: StorageThread;
-  readonly #raftLinks: RaftLinks;
+  readonly #parts: MemberParts;
   readonly #reporter: Reporter;
   readonly #duties: LeaderDuties;
-  readonly #instances: InstanceGuard;
+
   readonly #renewer: Renewer;
   readonly #apiKeys: ApiKeyKeeper;
   readonly #finder: PeerFinder;
@@ -129,43 +127,21 @@ export class MemberNode {
       historySeconds,
       log: (message) => log.warn(message),
     });
-    const node: MemberNode = new MemberNode(options, {
-      replica,
-      core,
-      rpc,
-      addresses,
-      removed,
-      gate,
-      credentials,
-      raftLinks,
-      storage,
-      files,
-    });
+    const parts = { replica, core, rpc, addresses, removed, gate, credentials, raftLinks, storage, files };
+    const node: MemberNode = new MemberNode(options, parts);
     return node;
   }
 
   private constructor(options: MemberNodeOptions, parts: MemberParts) {
-    const { config, identity, membership, port, log } = options;
-    const { replica, core, rpc, gate, credentials } = parts;
+    const { config, membership, port, log } = options;
+    const { core, gate, credentials } = parts;
     this.#options = options;
-    this.#core = core;
-    this.#storage = parts.storage;
-    this.#raftLinks = parts.raftLinks;
-    this.#instances = gate.instances;
+    this.#parts = parts;
     const context = openMemberContext(options, parts, () => this.#apiKeys.digest);
     this.#context = context;
     const ownAddress = new OwnAddress(config.peers.address, port);
     const lifetimeSeconds = (): number => context.settings.now.cluster.certificateHours * 3600;
-    this.#apiKeys = new ApiKeyKeeper({
-      self: identity.id,
-      view: () => replica.machine.view,
-      sealing: context.sealing,
-      log,
-      onKeys: options.onApiKeys,
-      configuration: () => replica.status().configuration,
-      leader: () => this.leader(),
-      request: rpc.request.bind(rpc),
-    });
+    this.#apiKeys = new ApiKeyKeeper(context);
     this.#finder = new PeerFinder({
       credentials,
       book: parts.addresses.book,
@@ -201,7 +177,7 @@ export class MemberNode {
       problems: () => this.#problems(),
     });
     this.requests = new MemberRequests({
-      apiKeys: () => this.#apiKeys.answer(),
+      apiKeys: () => this.#apiKeys.open(),
       context,
       core,
       reporter: this.#reporter,
@@ -214,11 +190,11 @@ export class MemberNode {
       ownAddress,
       serve: this.requests.serve.bind(this.requests),
     });
-    this.#apiKeys.start();
+    this.#apiKeys.start(() => this.leader(), options.onApiKeys);
   }
 
   get storeCore(): StoreCore {
-    return this.#core;
+    return this.#parts.core;
   }
 
   get store(): Store {
@@ -307,14 +283,14 @@ export class MemberNode {
    * afterwards.
    */
   async end(message: string): Promise<void> {
-    this.#raftLinks.close();
+    this.#parts.raftLinks.close();
     await this.#reporter.sayLastWords(message);
     this.#options.onFatal(message);
   }
 
   /** Hands over the node's roles, and then closes its connections and its storage. */
   async close(): Promise<void> {
-    await handOver({ ...this.#context, reporter: this.#reporter, duties: this.#duties });
+    await handOver(this.#context, this.#reporter, this.#duties);
     this.#apiKeys.close();
     this.#context.sealing.close();
     this.#renewer.close();
@@ -322,12 +298,12 @@ export class MemberNode {
     this.#finder.close();
     this.#duties.close();
     this.#reporter.close();
-    this.#core.close();
+    this.#parts.core.close();
     await this.#context.replica.close();
-    this.#raftLinks.close();
+    this.#parts.raftLinks.close();
     this.#context.rpc.close();
     await this.#context.addresses.save();
-    await this.#storage.close();
+    await this.#parts.storage.close();
   }
 
   #copyProblem({ id, address, original }: Copy): Problem {
@@ -347,7 +323,7 @@ export class MemberNode {
         thisNode,
         diskProblem && `${this.#context.identity.name}: ${diskProblem.text}`,
       ),
-      ...this.#instances.copies().map((copy) => this.#copyProblem(copy)),
+      ...this.#parts.gate.instances.copies().map((copy) => this.#copyProblem(copy)),
       ...this.#options.problems(),
     ];
   }

@@ -9,7 +9,7 @@ import type { ParamsOf, ResultOf, Served, ValidParams } from '../../admin/method
 import { dispatch } from '../../admin/methods.ts';
 import type { ClusterStatus } from '../../admin/protocol.ts';
 import type { MachineOutcome } from '../../admin/site-shutdown.ts';
-import { dateNow, monotonicNow, setTimeout } from '../../base/host/time.ts';
+import { dateNow, monotonicNow, sleep } from '../../base/host/time.ts';
 import { problemsOfStatus, warnedOf } from '../../base/problems/sentences.ts';
 import { IssuedCertificates } from '../../cluster/certificates/issued-certificates.ts';
 import {
@@ -109,7 +109,7 @@ export class MemberRequests {
     const own = dispatch(this.#handlers, { method, params, from, remoteHost });
     if (own !== null) return own;
     if (method === 'store.propose' && params.command instanceof Uint8Array)
-      duties.checkWrite(from, params.command);
+      duties.release.checkWrite(from, params.command);
     const answer = this.#context.replica.serve(method, params) ?? core.serve(method, params, from);
     if (answer === null) throw new RpcError('unknownMethod', `This version does not support "${method}".`);
     return answer.catch((error: { code?: string; message: string }) => {
@@ -205,7 +205,7 @@ export class MemberRequests {
     const deadline = monotonicNow() + removalMilliseconds;
     const removed = await this.ask('cluster.remove', params);
     while (monotonicNow() < deadline) {
-      await new Promise((resolve) => setTimeout(resolve, removalPauseMilliseconds));
+      await sleep(removalPauseMilliseconds);
       const status = await this.status();
       const isGone = status.leader !== null && !status.nodes.some(({ id }) => id === removed.id);
       if (isGone || this.#context.removed.denied.has(removed.id) || this.#options.reporter.isRemoved)

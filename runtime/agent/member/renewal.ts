@@ -16,8 +16,9 @@ import { type ApiKeys, apiKeysKey, apiKeysRecord } from '../../cluster/keys/api-
 import { createSealingKey, readSealingKey } from '../../cluster/keys/sealing-key.ts';
 import { kubernetesKey } from '../../cluster/kubernetes-version/version-record.ts';
 import { type Membership, saveMembership } from '../../cluster/members/membership.ts';
-import { encodePredecessors, predecessorsKey, systemPrefix } from '../../cluster/members/roster.ts';
-import { rangesToKeep } from '../../cluster/network/ranges-record.ts';
+import { predecessorsKey, predecessorsRecord, systemPrefix } from '../../cluster/members/roster.ts';
+import { rangesKey } from '../../cluster/network/ranges-record.ts';
+import { bytesOf } from '../../cluster/own-records.ts';
 import type { Voucher } from '../../cluster/vouchers/format/voucher.ts';
 import { vouchersToKeep } from '../../cluster/vouchers/records.ts';
 import { realDependencies } from '../../datastore/clock.ts';
@@ -72,11 +73,10 @@ export function prepareRenewal(
   renewState(at.state, {
     ownPrefix: systemPrefix,
     records: (old) => [
-      { key: predecessorsKey, value: encodePredecessors(predecessors) },
+      { key: predecessorsKey, value: bytesOf(predecessorsRecord, predecessors) },
       ...sealed,
       ...vouchersToKeep(old),
-      ...rangesToKeep(old),
-      ...[old.get(kubernetesKey) ?? []].flat(),
+      ...[rangesKey, kubernetesKey].flatMap((key) => old.get(key) ?? []),
       ...carryOver(old),
     ],
     configuration: { voters: [self], outgoing: [], learners: [] },

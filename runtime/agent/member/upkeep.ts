@@ -12,6 +12,7 @@ import { dateNow, setTimeout } from '../../base/host/time.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { protocol } from '../../base/protocol.ts';
 import { systemVersion } from '../../base/version.ts';
+import { within } from '../../base/within.ts';
 import { upkeepMethods } from '../../cluster/backup/methods.ts';
 import { keptByRecovery, keptByRestore } from '../../cluster/kept-records.ts';
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
@@ -311,10 +312,7 @@ async function countClaims(member: MemberNode): Promise<number | null> {
       throw error;
     },
   );
-  const timeOver = new Promise<null>((resolve) =>
-    setTimeout(() => resolve(null), quorumMilliseconds).unref(),
-  );
-  return Promise.race([read, timeOver]);
+  return within(quorumMilliseconds, read);
 }
 
 function requireConfirmation(confirm: string, clusterName: string, warning: string): void {

@@ -8,7 +8,8 @@ import { createHash } from 'node:crypto';
 import path from 'node:path';
 import * as z from 'zod';
 import { syncDirectorySoon } from '../../base/files/durable.ts';
-import { open, rename, rm, stat } from '../../base/host/async-files.ts';
+import { open, rename, rm } from '../../base/host/async-files.ts';
+import { existsSync } from '../../base/host/files.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { type AgeKeys, decrypting, encrypting, type ReadingKeys } from './age.ts';
 import type { ByteSource } from './byte-file.ts';
@@ -87,7 +88,7 @@ export async function writeBackup(
   read: (offset: number) => Promise<Uint8Array>,
   options: WriteOptions,
 ): Promise<Manifest | null> {
-  if (!options.overwrite && (await exists(file)))
+  if (!options.overwrite && existsSync(file))
     throw new BackupError('exists', `${file} exists already: choose another name, or use --force.`);
   const partial = `${file}.part`;
   const handle = await orSay(file, open(partial, 'w+', 0o600));
@@ -229,13 +230,6 @@ async function checkBytes(file: string, header: BackupHeader, read: OpenBackup['
     );
   if (hash.digest('hex') !== header.digest)
     throw new BackupError('damaged', `${file} is damaged: its checksum is wrong. Use another copy.`);
-}
-
-async function exists(file: string): Promise<boolean> {
-  return stat(file).then(
-    () => true,
-    () => false,
-  );
 }
 
 async function orSay<Result>(file: string, work: Promise<Result>): Promise<Result> {

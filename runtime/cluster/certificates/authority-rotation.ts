@@ -23,7 +23,7 @@ import {
   readTrustBundle,
   rotationDueKey,
 } from '../members/roster.ts';
-import { ownPrefix } from '../own-records.ts';
+import { ownPrefix, unchanged } from '../own-records.ts';
 import { signAuthorities } from '../vouchers/proof.ts';
 import { charterKey, putCharter, readOwnCharter } from '../vouchers/records.ts';
 import { sealText } from './authority.ts';
@@ -58,11 +58,9 @@ export async function rotateAuthority(context: MemberContext, overlapSeconds = 0
   // A removed node may know the old CA's key.
   const overlaps = overlapSeconds > 0 && view.get(rotationDueKey) === null;
   const overlapEnd = overlaps ? context.clock.now() + overlapSeconds : 0;
-  const revisionOf = (key: Uint8Array): number => view.get(key)?.modifyRevision ?? 0;
+
   const { succeeded } = await store.transact({
-    compare: [authorityKey, charterKey, rotationDueKey].map((key) => {
-      return { target: 'modifyRevision', key, is: revisionOf(key) };
-    }),
+    compare: [authorityKey, charterKey, rotationDueKey].map((key) => unchanged(view, key)),
     success: [
       ...(charter === null ? [] : putCharter(charter, sealing.key)),
       { operation: 'put', key: authorityKey, value: text.encode(next.certificate) },

@@ -5,7 +5,7 @@
  * would noticeably slow the start of an agent.
  */
 
-import { createPrivateKey, createPublicKey } from 'node:crypto';
+import { createPrivateKey, createPublicKey, KeyObject } from 'node:crypto';
 import { lastingDates } from '../../config/lasting-dates.ts';
 import { viewersGroup } from '../../config/viewers-group.ts';
 // The dependency container of the certificate library needs this import once, before the library is loaded.
@@ -37,11 +37,9 @@ export async function createCertificateAuthority(
       await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
     ],
   });
-  const der = await webcrypto.subtle.exportKey('pkcs8', keys.privateKey);
-  const privateKey = createPrivateKey({ key: Buffer.from(der), format: 'der', type: 'pkcs8' });
   return {
     certificate: endLine(certificate.toString('pem')),
-    privateKey: privateKey.export({ format: 'pem', type: 'pkcs8' }).toString(),
+    privateKey: pemOf(keys.privateKey),
     cross: '',
     previous: '',
   };
@@ -56,22 +54,11 @@ export async function issueCrossCertificate(
   next: CertificateAuthority,
 ): Promise<string> {
   const subject = new x509.X509Certificate(next.certificate);
-  const certificate = await x509.X509CertificateGenerator.create({
-    serialNumber: newSerialNumber(),
-    subject: subject.subject,
-    issuer: new x509.X509Certificate(old.certificate).subject,
-    ...validityUnder(old),
-    signingAlgorithm: algorithm,
-    publicKey: subject.publicKey,
-    signingKey: await importPrivateKey(old.privateKey),
-    extensions: [
-      new x509.BasicConstraintsExtension(true, 0, true),
-      new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign, true),
-      ...subject.getExtensions(x509.SubjectKeyIdentifierExtension),
-      ...authorityKeyOf(old),
-    ],
-  });
-  return endLine(certificate.toString('pem'));
+  return await issue(old, { subject: subject.subject, publicKey: subject.publicKey }, [
+    new x509.BasicConstraintsExtension(true, 0, true),
+    new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign, true),
+    ...subject.getExtensions(x509.SubjectKeyIdentifierExtension),
+  ]);
 }
 
 /**
@@ -85,33 +72,20 @@ export async function issueNodeCertificate(
   publicKey: string,
   issuedAt: number,
 ): Promise<string> {
-  const signingKey = await importPrivateKey(authority.privateKey);
   const nodeKey = await importPublicKey(createPublicKey(publicKey).export({ format: 'der', type: 'spki' }));
-  const certificate = await x509.X509CertificateGenerator.create({
-    serialNumber: newSerialNumber(),
-    subject: `CN=${peer.nodeId}, O=${peer.clusterId}`,
-    issuer: new x509.X509Certificate(authority.certificate).subject,
-    ...validityUnder(authority),
-    signingAlgorithm: algorithm,
-    publicKey: nodeKey,
-    signingKey,
-    extensions: [
-      new x509.BasicConstraintsExtension(false, undefined, true),
-      new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
-      new x509.ExtendedKeyUsageExtension([
-        x509.ExtendedKeyUsage.serverAuth,
-        x509.ExtendedKeyUsage.clientAuth,
-      ]),
-      new x509.SubjectAlternativeNameExtension([
-        { type: 'url', value: nodeUri(peer) },
-        { type: 'url', value: issuedUri(peer.clusterId, issuedAt) },
-        ...apiNames.map((value) => ({ type: 'dns', value }) as const),
-        ...apiAddresses.map((value) => ({ type: 'ip', value }) as const),
-      ]),
-      ...authorityKeyOf(authority),
-    ],
-  });
-  return endLine(certificate.toString('pem')) + authority.cross;
+  const subject = `CN=${peer.nodeId}, O=${peer.clusterId}`;
+  const certificate = await issue(authority, { subject, publicKey: nodeKey }, [
+    new x509.BasicConstraintsExtension(false, undefined, true),
+    new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
+    new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth, x509.ExtendedKeyUsage.clientAuth]),
+    new x509.SubjectAlternativeNameExtension([
+      { type: 'url', value: nodeUri(peer) },
+      { type: 'url', value: issuedUri(peer.clusterId, issuedAt) },
+      ...apiNames.map((value) => ({ type: 'dns', value }) as const),
+      ...apiAddresses.map((value) => ({ type: 'ip', value }) as const),
+    ]),
+  ]);
+  return certificate + authority.cross;
 }
 
 /**
@@ -132,28 +106,20 @@ export async function issueOperatorCertificate(
   issuedAt: number,
 ): Promise<string> {
   const { clusterId, name, publicKey, isLimited, uri } = operator;
-  const certificate = await x509.X509CertificateGenerator.create({
-    serialNumber: newSerialNumber(),
-    subject: isLimited
-      ? [{ CN: [`trivet:operator:${name}`] }, { O: [viewersGroup] }]
-      : [{ CN: [name] }, { O: [administrators] }],
-    issuer: new x509.X509Certificate(authority.certificate).subject,
-    ...validityUnder(authority),
-    signingAlgorithm: algorithm,
-    publicKey: await importPublicKey(Buffer.from(publicKey, 'base64')),
-    signingKey: await importPrivateKey(authority.privateKey),
-    extensions: [
-      new x509.BasicConstraintsExtension(false, undefined, true),
-      new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
-      new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.clientAuth]),
-      new x509.SubjectAlternativeNameExtension([
-        { type: 'url', value: issuedUri(clusterId, issuedAt) },
-        ...(uri === undefined ? [] : [{ type: 'url', value: uri } as const]),
-      ]),
-      ...authorityKeyOf(authority),
-    ],
-  });
-  return endLine(certificate.toString('pem')) + authority.cross;
+  const subject = isLimited
+    ? [{ CN: [`trivet:operator:${name}`] }, { O: [viewersGroup] }]
+    : [{ CN: [name] }, { O: [administrators] }];
+  const key = await importPublicKey(Buffer.from(publicKey, 'base64'));
+  const certificate = await issue(authority, { subject, publicKey: key }, [
+    new x509.BasicConstraintsExtension(false, undefined, true),
+    new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
+    new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.clientAuth]),
+    new x509.SubjectAlternativeNameExtension([
+      { type: 'url', value: issuedUri(clusterId, issuedAt) },
+      ...(uri === undefined ? [] : [{ type: 'url', value: uri } as const]),
+    ]),
+  ]);
+  return certificate + authority.cross;
 }
 
 /** The key usage bits, by their names in the API. Usages that would make the holder a CA are left out. */
@@ -203,10 +169,9 @@ export async function createServingRequest(
   privateKey: string,
   own: { readonly names: readonly string[]; readonly addresses: readonly string[] },
 ): Promise<string> {
-  const publicKey = createPublicKey(privateKey).export({ format: 'der', type: 'spki' });
   const request = await x509.Pkcs10CertificateRequestGenerator.create({
     name: [{ CN: ['kube-apiserver'] }],
-    keys: { privateKey: await importPrivateKey(privateKey), publicKey: await importPublicKey(publicKey) },
+    keys: await importKeyPair(privateKey),
     signingAlgorithm: algorithm,
     extensions: [
       new x509.SubjectAlternativeNameExtension([
@@ -220,10 +185,9 @@ export async function createServingRequest(
 
 /** Makes a request (PKCS#10 in PEM) for the client certificate of a user of the Kubernetes API. */
 export async function createClientRequest(privateKey: string, userName: string): Promise<string> {
-  const publicKey = createPublicKey(privateKey).export({ format: 'der', type: 'spki' });
   const request = await x509.Pkcs10CertificateRequestGenerator.create({
     name: [{ CN: [userName] }],
-    keys: { privateKey: await importPrivateKey(privateKey), publicKey: await importPublicKey(publicKey) },
+    keys: await importKeyPair(privateKey),
     signingAlgorithm: algorithm,
   });
   return request.toString('pem');
@@ -372,12 +336,10 @@ export async function createProxyIdentity(clusterId: string, commonName: string)
       new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.clientAuth]),
     ],
   });
-  const der = await webcrypto.subtle.exportKey('pkcs8', client.privateKey);
-  const privateKey = createPrivateKey({ key: Buffer.from(der), format: 'der', type: 'pkcs8' });
   return {
     authority: endLine(authority.toString('pem')),
     certificate: endLine(certificate.toString('pem')),
-    privateKey: privateKey.export({ format: 'pem', type: 'pkcs8' }).toString(),
+    privateKey: pemOf(client.privateKey),
   };
 }
 
@@ -386,17 +348,31 @@ export async function createProxyIdentity(clusterId: string, commonName: string)
  * side checks only the key. Key and certificate are in PEM.
  */
 export async function createSelfSigned(privateKey: string, name: string): Promise<string> {
-  const publicKey = createPublicKey(privateKey).export({ format: 'der', type: 'spki' });
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
     serialNumber: newSerialNumber(),
     name: [{ CN: [name] }],
     ...lastingDates,
     signingAlgorithm: algorithm,
-    keys: {
-      privateKey: await importPrivateKey(privateKey),
-      publicKey: await importPublicKey(publicKey),
-    },
+    keys: await importKeyPair(privateKey),
     extensions: [new x509.BasicConstraintsExtension(false, undefined, true)],
+  });
+  return endLine(certificate.toString('pem'));
+}
+
+/** Returns the certificate in PEM. It lasts as long as its CA. */
+async function issue(
+  authority: CertificateAuthority,
+  holder: { readonly subject: x509.X509CertificateCreateParamsName; readonly publicKey: x509.PublicKeyType },
+  extensions: readonly x509.Extension[],
+): Promise<string> {
+  const certificate = await x509.X509CertificateGenerator.create({
+    ...holder,
+    serialNumber: newSerialNumber(),
+    issuer: new x509.X509Certificate(authority.certificate).subject,
+    ...validityUnder(authority),
+    signingAlgorithm: algorithm,
+    signingKey: await importPrivateKey(authority.privateKey),
+    extensions: [...extensions, ...authorityKeyOf(authority)],
   });
   return endLine(certificate.toString('pem'));
 }
@@ -432,6 +408,15 @@ function importPublicKey(der: Buffer): Promise<webcrypto.CryptoKey> {
 function importPrivateKey(pem: string): Promise<webcrypto.CryptoKey> {
   const der = createPrivateKey(pem).export({ format: 'der', type: 'pkcs8' });
   return webcrypto.subtle.importKey('pkcs8', new Uint8Array(der), algorithm, false, ['sign']);
+}
+
+async function importKeyPair(pem: string): Promise<webcrypto.CryptoKeyPair> {
+  const der = createPublicKey(pem).export({ format: 'der', type: 'spki' });
+  return { privateKey: await importPrivateKey(pem), publicKey: await importPublicKey(der) };
+}
+
+function pemOf(privateKey: webcrypto.CryptoKey): string {
+  return KeyObject.from(privateKey).export({ format: 'pem', type: 'pkcs8' }).toString();
 }
 
 /** 16 random bytes, positive (RFC 5280, 4.1.2.2). */

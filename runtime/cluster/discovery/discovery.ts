@@ -1,7 +1,4 @@
-/**
- * Runs discovery for a node's whole life, with every source and address that the configuration names. To add
- * a source, add a line to `chooseSources`.
- */
+/** Runs discovery for a node's whole life, with every source and address that the configuration names. */
 
 import { isIP } from 'node:net';
 import type { Log } from '../../base/logging/log.ts';
@@ -9,10 +6,10 @@ import type { Config } from '../../config/schema.ts';
 import { defaultPeerPort, parseEndpoint } from '../../peers/address-book.ts';
 import type { Endpoint } from '../../peers/endpoint.ts';
 import type { Announcement } from './announcement.ts';
-import type { Hint, HintSource, StartHintSource } from './hints.ts';
-import { type MdnsOptions, startMdns } from './mdns.ts';
+import type { Hint, HintSource } from './hints.ts';
+import { startMdns } from './mdns.ts';
 import { systemLookup } from './name-lookup.ts';
-import { type NamesOptions, startNames } from './names.ts';
+import { startNames } from './names.ts';
 
 /**
  * Calls `onHint` for every configured IP address, and starts the sources, which call `onHint` until they are
@@ -30,7 +27,9 @@ export function startDiscovery(
   const hosts = endpoints.filter((endpoint) => !isAddress(endpoint));
   const mdns = { own, links: { only: configured.mdnsInterface, listenAddress: peers.address } };
   const names = { hosts, domain: configured.domain, lookup: systemLookup(), log };
-  const sources = chooseSources(configured.mdns ? mdns : null, names).map((start) => start(onHint));
+  const sources: HintSource[] = [];
+  if (configured.mdns) sources.push(startMdns(mdns, onHint));
+  if (hosts.length > 0 || names.domain !== undefined) sources.push(startNames(names, onHint));
   return {
     setEager: (eager) => {
       for (const source of sources) source.setEager(eager);
@@ -40,11 +39,4 @@ export function startDiscovery(
       for (const source of sources) source.close();
     },
   };
-}
-
-function chooseSources(mdns: MdnsOptions | null, names: NamesOptions): StartHintSource[] {
-  return [
-    ...(mdns !== null ? [startMdns.bind(null, mdns)] : []),
-    ...(names.hosts.length > 0 || names.domain !== undefined ? [startNames.bind(null, names)] : []),
-  ];
 }

@@ -19,7 +19,7 @@ export interface Hint {
   readonly origin: HintOrigin;
 }
 
-/** A running source of hints, such as multicast DNS or the lookup of names. */
+/** A running source of hints, such as multicast DNS. It repeats hints that are still valid. */
 export interface HintSource {
   /** True makes the source look often, because a peer is missing. False makes it look seldom. */
   setEager(eager: boolean): void;
@@ -27,9 +27,3 @@ export interface HintSource {
   problems(): readonly string[];
   close(): void;
 }
-
-/**
- * Starts a source. The source may call `onHint` at any time until it is closed. It repeats hints that are
- * still valid.
- */
-export type StartHintSource = (onHint: (hint: Hint) => void) => HintSource;

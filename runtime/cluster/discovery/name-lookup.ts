@@ -4,8 +4,8 @@
  */
 
 import { isIP } from 'node:net';
-import { readFileSync } from '../../base/host/files.ts';
 import { Resolver } from '../../base/host/names.ts';
+import { readTextOrEmpty } from '../read-text-or-empty.ts';
 
 export type LookupAnswer<Value> =
   | { readonly kind: 'found'; readonly values: readonly Value[] }
@@ -62,7 +62,7 @@ export function systemLookup(servers?: readonly string[]): NameLookup {
   };
   return {
     addresses: async (host) => {
-      const named = addressesInHosts(readHosts(), host);
+      const named = addressesInHosts(readTextOrEmpty(hostsFile), host);
       if (named.length > 0) return { kind: 'found', values: named };
       return ask(async (resolver) =>
         joinAnswers(await Promise.allSettled([resolver.resolve4(host), resolver.resolve6(host)])),
@@ -114,14 +114,6 @@ export function orderServices(
 function failed(error: unknown): { readonly kind: 'failed'; readonly reason: string } {
   const code = (error as { code?: string } | undefined)?.code ?? String(error);
   return { kind: 'failed', reason: reasons[code] ?? code };
-}
-
-function readHosts(): string {
-  try {
-    return readFileSync(hostsFile, 'utf8');
-  } catch {
-    return '';
-  }
 }
 
 /** Returns the addresses of a name in a hosts file (hosts(5)). */

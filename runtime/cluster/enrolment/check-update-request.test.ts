@@ -2,9 +2,10 @@ import { generateKeyPairSync } from 'node:crypto';
 import t from 'tap';
 import { oldestProtocol, protocol } from '../../base/protocol.ts';
 import type { MemberContext } from '../member-context.ts';
+import { bytesOf } from '../own-records.ts';
 import { firstRecord } from './admission.ts';
 import { checkUpdateRequest } from './check-update-request.ts';
-import { encodeEnrolment, encodeToken, enrolmentKey, type StoredToken, tokenKey } from './records.ts';
+import { enrolmentKey, enrolmentRecord, type StoredToken, tokenKey, tokenRecord } from './records.ts';
 
 const publicKey = generateKeyPairSync('ed25519').publicKey.export({ type: 'spki', format: 'pem' });
 const image = { name: 'shop', architecture: 'x86_64', target: 'cloud', version: '1', root: 0 };
@@ -30,7 +31,7 @@ function isServed(
 
 t.test('the secret gets an update only while it would admit the machine', async (t) => {
   t.ok(isServed([]));
-  t.notOk(isServed([[enrolmentKey, encodeEnrolment({ ...firstRecord, closed: 'removal' })]]));
+  t.notOk(isServed([[enrolmentKey, bytesOf(enrolmentRecord, { ...firstRecord, closed: 'removal' })]]));
   t.notOk(isServed([], { enrolment: { vouchers: ['a key'] } }));
   t.notOk(isServed([], { enrolment: { serials: ['another'] } }));
 });
@@ -46,7 +47,7 @@ t.test('a token gets an update only while it is unused, and outlasts the update'
       usedBy: null,
       ...change,
     };
-    return isServed([[tokenKey(tokenId), encodeToken(token)]], { tokenId, more });
+    return isServed([[tokenKey(tokenId), bytesOf(tokenRecord, token)]], { tokenId, more });
   };
   t.ok(withToken({}));
   t.notOk(isServed([], { tokenId }));

@@ -4,9 +4,10 @@
  */
 
 import type * as z from 'zod';
-import { monotonicNow, setTimeout } from '../../base/host/time.ts';
+import { monotonicNow, sleep } from '../../base/host/time.ts';
 import { protocolOf } from '../../base/previous-version.ts';
 import { oldestProtocol } from '../../base/protocol.ts';
+import type { Comparison, PutOperation } from '../../datastore/state-machine/model.ts';
 import { formatEndpoint } from '../../peers/endpoint.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import { nodeIdOf } from '../../peers/trust.ts';
@@ -16,28 +17,28 @@ import type { IssuedCertificates } from '../certificates/issued-certificates.ts'
 import type { MemberContext } from '../member-context.ts';
 import { removedMessage } from '../members/removal.ts';
 import {
-  encodeMember,
   type Member,
-  nodeKey,
+  memberRecord,
   readAuthority,
   readMember,
   readRoster,
   removedKey,
 } from '../members/roster.ts';
+import { putRecord } from '../own-records.ts';
 import { readTicket, refusedMessage, spendTicket } from '../vouchers/admission.ts';
 import { readCharter } from '../vouchers/records.ts';
 import { type EnrolmentRecord, objectToAdmission } from './admission.ts';
 import { type Enrol, type EnrolAnswer, enrolSchema, type relaySchema } from './enrolment.ts';
 import {
   applicantKey,
-  encodeApplicant,
-  encodeEnrolment,
-  encodeToken,
+  applicantRecord,
   enrolmentKey,
+  enrolmentRecord,
   readApplicants,
   readEnrolment,
   readToken,
   tokenKey,
+  tokenRecord,
 } from './records.ts';
 import { objectToToken } from './tokens.ts';
 
@@ -73,7 +74,7 @@ export async function admit(
   const port = Number(request.address.slice(request.address.lastIndexOf(':') + 1));
   const address = formatEndpoint({ host: remoteHost, port });
   const entrant = { ...request, id, address };
-  await (tokenId === null ? enter(context, entrant) : enterByToken(context, entrant, tokenId));
+  await enter(context, entrant, tokenId);
   const certificate = await issued.provide(id, bundleOf(authority), () =>
     context.certificates.run(
       'issueNodeCertificate',
@@ -101,44 +102,66 @@ interface Entrant extends Omit<Enrol, 'publicKey'> {
   readonly id: NodeId;
 }
 
+/** The parts of the transaction that depend on how the machine has authenticated. */
+interface Admission {
+  readonly spareOnly: boolean;
+  readonly compare: readonly Comparison[];
+  readonly success: readonly PutOperation[];
+}
+
 /** Puts the machine on the roster, or on the list of waiting machines. Throws `RpcError` or `StoreError`. */
-async function enter(context: MemberContext, entrant: Entrant): Promise<void> {
+async function enter(context: MemberContext, entrant: Entrant, tokenId: string | null): Promise<void> {
   const { id } = entrant;
   for (let attempts = 0; attempts < maxAttempts; attempts += 1) {
-    const view = context.replica.machine.view;
-    const { record, revision } = readEnrolment(view);
-    const { isKnown, isApproved, ticket, objection } = examine(context, entrant);
-    if (objection !== null) return keepWaiting(context, entrant, objection);
+    const admission = tokenId === null ? planBySecret(context, entrant) : planByToken(context, id, tokenId);
+    if (typeof admission === 'string') return keepWaiting(context, entrant, admission);
     requireProtocol(context, entrant);
-    const admitted = { ...record, admitted: record.admitted + 1 };
-    const spent = spendTicket(ticket, id);
     const { succeeded } = await context.store.transact({
-      compare: [
-        { target: 'modifyRevision', key: removedKey(id), is: 0 },
-        { target: 'modifyRevision', key: enrolmentKey, is: revision },
-        ...spent.compare,
-      ],
+      compare: [{ target: 'modifyRevision', key: removedKey(id), is: 0 }, ...admission.compare],
       success: [
-        {
-          operation: 'put',
-          key: nodeKey(id),
-          value: encodeMember(asMember(entrant, readMember(view, id)?.spareOnly ?? false)),
-        },
+        putRecord(memberRecord, asMember(entrant, admission.spareOnly), id),
         { operation: 'delete', key: applicantKey(id) },
-        ...spent.success,
-        // Count each machine once, and do not count machines that an operator approved.
-        ...(isKnown || isApproved
-          ? []
-          : [{ operation: 'put' as const, key: enrolmentKey, value: encodeEnrolment(admitted) }]),
+        ...admission.success,
       ],
     });
     if (succeeded) return;
-    await afterRefusal(context, id);
+    if (context.removed.denied.has(id)) throw new RpcError('removed', removedMessage(context.clusterName));
+    // This node may not have seen the concurrent change yet.
+    await sleep(pauseMilliseconds);
   }
   throw new RpcError(
     'busy',
     'Many machines are being admitted at the moment: this machine tries again by itself.',
   );
+}
+
+/** Returns the objection if the machine needs an operator's approval. */
+function planBySecret(context: MemberContext, entrant: Entrant): Admission | string {
+  const view = context.replica.machine.view;
+  const { record, revision } = readEnrolment(view);
+  const { isKnown, isApproved, ticket, objection } = examine(context, entrant);
+  if (objection !== null) return objection;
+  const spent = spendTicket(ticket, entrant.id);
+  const counted = putRecord(enrolmentRecord, { ...record, admitted: record.admitted + 1 });
+  return {
+    spareOnly: readMember(view, entrant.id)?.spareOnly ?? false,
+    compare: [{ target: 'modifyRevision', key: enrolmentKey, is: revision }, ...spent.compare],
+    // Count each machine once, and do not count machines that an operator approved.
+    success: isKnown || isApproved ? spent.success : [...spent.success, counted],
+  };
+}
+
+/** The admission marks the token as used. Throws `RpcError`. */
+function planByToken({ replica, clock }: MemberContext, id: NodeId, tokenId: string): Admission {
+  const found = readToken(replica.machine.view, tokenId);
+  const objection = objectToToken(found?.token ?? null, id, clock.now());
+  if (objection !== null || found === null)
+    throw new RpcError('token', objection ?? 'This token is not known.');
+  return {
+    spareOnly: found.token.spareOnly,
+    compare: [{ target: 'modifyRevision', key: tokenKey(tokenId), is: found.revision }],
+    success: [putRecord(tokenRecord, { ...found.token, usedBy: id }, tokenId)],
+  };
 }
 
 /**
@@ -186,48 +209,6 @@ function asMember({ id, name, address, version }: Entrant, spareOnly: boolean): 
   return { id, name, address, version, failureDomain: null, weight: 0, spareOnly };
 }
 
-/**
- * Marks the token as used and puts the machine on the roster, in one transaction. Throws `RpcError` or
- * `StoreError`.
- */
-async function enterByToken(context: MemberContext, entrant: Entrant, tokenId: string): Promise<void> {
-  const { id } = entrant;
-  for (let attempts = 0; attempts < maxAttempts; attempts += 1) {
-    const found = readToken(context.replica.machine.view, tokenId);
-    const objection = objectToToken(found?.token ?? null, id, context.clock.now());
-    if (objection !== null || found === null)
-      throw new RpcError('token', objection ?? 'This token is not known.');
-    requireProtocol(context, entrant);
-    const { token, revision } = found;
-    const { succeeded } = await context.store.transact({
-      compare: [
-        { target: 'modifyRevision', key: removedKey(id), is: 0 },
-        { target: 'modifyRevision', key: tokenKey(tokenId), is: revision },
-      ],
-      success: [
-        { operation: 'put', key: nodeKey(id), value: encodeMember(asMember(entrant, token.spareOnly)) },
-        { operation: 'put', key: tokenKey(tokenId), value: encodeToken({ ...token, usedBy: id }) },
-        { operation: 'delete', key: applicantKey(id) },
-      ],
-    });
-    if (succeeded) return;
-    await afterRefusal(context, id);
-  }
-  throw new RpcError(
-    'busy',
-    'Many machines are being admitted at the moment: this machine tries again by itself.',
-  );
-}
-
-/**
- * Waits a moment after a failed transaction. The transaction failed because of a concurrent change, and this
- * node may not have seen that change yet. Throws if the machine was removed.
- */
-async function afterRefusal({ removed, clusterName }: MemberContext, id: NodeId): Promise<void> {
-  if (removed.denied.has(id)) throw new RpcError('removed', removedMessage(clusterName));
-  await new Promise((resolve) => setTimeout(resolve, pauseMilliseconds));
-}
-
 /** Puts the machine on the list of machines that wait for an operator's approval. Always throws. */
 async function keepWaiting(context: MemberContext, entrant: Entrant, objection: string): Promise<never> {
   const { id, name, address, serial } = entrant;
@@ -239,9 +220,7 @@ async function keepWaiting(context: MemberContext, entrant: Entrant, objection: 
         `${capitalize(objection)}, and too many machines wait already: trivet nodes lists them.`,
       );
     const applicant = { id, name, address, serial, since: context.clock.now(), approved: false };
-    await context.store.transact({
-      success: [{ operation: 'put', key: applicantKey(id), value: encodeApplicant(applicant) }],
-    });
+    await context.store.transact({ success: [putRecord(applicantRecord, applicant, id)] });
     context.log.warn(
       { node: name, id, address },
       `a machine that knows the secret waits for approval: ${objection}`,
@@ -270,7 +249,7 @@ async function waitForAuthority(context: MemberContext): Promise<CertificateAuth
     if (monotonicNow() > deadline) {
       throw new RpcError('notReady', 'This node cannot admit others yet: it has no copy of the CA.');
     }
-    await new Promise((resolve) => setTimeout(resolve, 100));
+    await sleep(100);
   }
 }
 

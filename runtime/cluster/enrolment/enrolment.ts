@@ -15,6 +15,7 @@ import { askInTime, RpcClient } from '../../peers/rpc.ts';
 import type { SecretKeys } from '../../peers/secret.ts';
 import { tokenIdPattern } from '../../peers/token.ts';
 import type { NodeId } from '../../raft/types.ts';
+import { nodeIdSchema } from '../node-id-schema.ts';
 import { charterSchema, proofSchema } from '../vouchers/proof.ts';
 import {
   type UpdateAnswer,
@@ -23,17 +24,12 @@ import {
   updateMethod,
 } from './update-exchange.ts';
 
-const nodeId = z
-  .string()
-  .regex(/^[0-9a-f]{16}$/)
-  .transform((id) => id as NodeId);
-
 export const helloSchema = z.object({
-  id: nodeId,
+  id: nodeIdSchema,
   name: z.string().max(63),
   port: z.int().min(1).max(65535),
   clusterId: z.string().max(64).nullable(),
-  blanks: z.array(nodeId).max(1000),
+  blanks: z.array(nodeIdSchema).max(1000),
   /** The ids of clusters that this node's cluster has replaced. */
   predecessors: z.array(z.string().max(64)).max(1000).default([]),
   /** The voucher of a blank machine. */
@@ -43,7 +39,7 @@ export const helloSchema = z.object({
 });
 export type Hello = z.infer<typeof helloSchema>;
 
-export const promiseSchema = z.object({ candidate: nodeId });
+export const promiseSchema = z.object({ candidate: nodeIdSchema });
 export const promiseAnswerSchema = z.object({ granted: z.boolean(), reason: z.string().optional() });
 
 export const enrolSchema = z.object({
@@ -72,12 +68,12 @@ export const enrolAnswerSchema = z.object({
   clusterId: z.string().regex(/^[0-9a-f]{16}$/),
   certificate: z.string(),
   caCertificate: z.string(),
-  members: z.array(z.object({ id: nodeId, address: z.string() })),
+  members: z.array(z.object({ id: nodeIdSchema, address: z.string() })),
   charter: charterSchema.nullable().default(null),
 });
 export type EnrolAnswer = z.infer<typeof enrolAnswerSchema>;
 
-export const introductionParams = z.object({ id: nodeId });
+export const introductionParams = z.object({ id: nodeIdSchema });
 /** A member's description of its cluster, for a machine that may join it. */
 export const introductionSchema = z.object({
   clusterName: dnsLabelSchema,

@@ -9,13 +9,13 @@ import type { StateView } from '../../datastore/state-machine/reading.ts';
 import { findNode } from '../find-node.ts';
 import type { MemberContext } from '../member-context.ts';
 import { readRetired } from '../members/roster.ts';
+import { putRecord } from '../own-records.ts';
 import { trustedKeys } from '../vouchers/admission.ts';
 import { type EnrolmentRecord, isTimeOver, objectToAdmission } from './admission.ts';
 import {
   applicantKey,
-  encodeApplicant,
-  encodeEnrolment,
-  enrolmentKey,
+  applicantRecord,
+  enrolmentRecord,
   readApplicants,
   readEnrolment,
   type WaitingApplicant,
@@ -34,19 +34,17 @@ export async function serveEnrolmentAction(
     case 'list':
       break;
     case 'open':
-      await putRecord(context, { openedAt: context.clock.now(), admitted: 0, closed: null });
+      await storeEnrolment(context, { openedAt: context.clock.now(), admitted: 0, closed: null });
       context.log.warn('enrolment was opened: whoever knows the secret may join');
       break;
     case 'close':
-      await putRecord(context, { ...readEnrolment(view).record, closed: 'person' });
+      await storeEnrolment(context, { ...readEnrolment(view).record, closed: 'person' });
       context.log.warn('enrolment was closed');
       break;
     case 'approve': {
       const applicant = findApplicant(view, params.node);
-      const value = encodeApplicant({ ...applicant, approved: true });
-      await context.store.transact({
-        success: [{ operation: 'put', key: applicantKey(applicant.id), value }],
-      });
+      const approval = putRecord(applicantRecord, { ...applicant, approved: true }, applicant.id);
+      await context.store.transact({ success: [approval] });
       context.log.warn({ node: applicant.name, id: applicant.id }, 'a machine was approved');
       break;
     }
@@ -69,13 +67,11 @@ export async function closeInTime(context: MemberContext): Promise<void> {
     record.closed === null &&
     isTimeOver(context.settings.now.cluster.enrolment, record, context.clock.now())
   )
-    await putRecord(context, { ...record, closed: 'time' });
+    await storeEnrolment(context, { ...record, closed: 'time' });
 }
 
-async function putRecord({ store }: MemberContext, record: EnrolmentRecord): Promise<void> {
-  await store.transact({
-    success: [{ operation: 'put', key: enrolmentKey, value: encodeEnrolment(record) }],
-  });
+async function storeEnrolment({ store }: MemberContext, record: EnrolmentRecord): Promise<void> {
+  await store.transact({ success: [putRecord(enrolmentRecord, record)] });
 }
 
 /** Returns why the secret admits no machine at the moment; null if it admits at least some machines. */

@@ -3,7 +3,7 @@
  * number is genuine.
  */
 
-import { readFileSync } from '../../base/host/files.ts';
+import { readTextOrEmpty } from '../read-text-or-empty.ts';
 import { cleanSerial } from '../vouchers/format/clean-serial.ts';
 
 /** The first file with a usable serial number counts. */
@@ -12,16 +12,8 @@ const sources = ['/sys/class/dmi/id/product_serial', '/proc/device-tree/serial-n
 /** Returns null if the machine has no serial number. */
 export function readMachineSerial(): string | null {
   for (const file of sources) {
-    const serial = cleanSerial(readIfPossible(file));
+    const serial = cleanSerial(readTextOrEmpty(file, 'latin1'));
     if (serial !== null) return serial;
   }
   return null;
-}
-
-function readIfPossible(file: string): string {
-  try {
-    return readFileSync(file, 'latin1');
-  } catch {
-    return '';
-  }
 }

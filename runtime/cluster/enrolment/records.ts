@@ -9,7 +9,8 @@ import { issuanceShape } from '../../config/team.ts';
 import type { StateView } from '../../datastore/state-machine/reading.ts';
 import { tokenIdPattern } from '../../peers/token.ts';
 import type { NodeId } from '../../raft/types.ts';
-import { bytesOf, keyOf, ownPrefix, rangeOf, readRecord, readRecords } from '../own-records.ts';
+import { nodeIdSchema } from '../node-id-schema.ts';
+import { keyOf, ownPrefix, rangeOf, readRecord, readRecords } from '../own-records.ts';
 import { type EnrolmentRecord, enrolmentRecordSchema, firstRecord } from './admission.ts';
 
 const text = new TextEncoder();
@@ -39,18 +40,9 @@ export const enrolmentKey = keyOf(enrolmentRecord);
 /** The value is sealed; see `key.ts`. */
 export const keptEnrolmentKey = text.encode(`${ownPrefix}enrolment-key`);
 
-const nodeId = z
-  .string()
-  .regex(/^[0-9a-f]{16}$/)
-  .transform((id) => id as NodeId);
-
 /** Returns the seconds of the cluster's clock; see cluster-clock.ts. */
 export function readClock(view: StateView): number {
   return Math.max(0, readRecord(view, clockRecord));
-}
-
-export function encodeClock(seconds: number): Uint8Array {
-  return bytesOf(clockRecord, seconds);
 }
 
 /**
@@ -64,12 +56,8 @@ export function readEnrolment(view: StateView): { record: EnrolmentRecord; revis
   return { record, revision: stored.modifyRevision };
 }
 
-export function encodeEnrolment(record: EnrolmentRecord): Uint8Array {
-  return bytesOf(enrolmentRecord, record);
-}
-
 const applicantSchema = z.object({
-  id: nodeId,
+  id: nodeIdSchema,
   name: z.string(),
   address: z.string(),
   serial: z.string().nullable(),
@@ -94,10 +82,6 @@ export function applicantKey(id: NodeId): Uint8Array {
   return keyOf(applicantRecord, id);
 }
 
-export function encodeApplicant(applicant: WaitingApplicant): Uint8Array {
-  return bytesOf(applicantRecord, applicant);
-}
-
 export function readApplicants(view: StateView): WaitingApplicant[] {
   return readRecords(view, applicantRecord);
 }
@@ -110,7 +94,7 @@ const tokenSchema = z.object({
   expiresAt: z.number(),
   spareOnly: z.boolean(),
   /** The node that joined with this token. */
-  usedBy: nodeId.nullable(),
+  usedBy: nodeIdSchema.nullable(),
   ...issuanceShape,
 });
 
@@ -132,10 +116,6 @@ export const allTokens = rangeOf(tokenRecord);
 
 export function tokenKey(id: string): Uint8Array {
   return keyOf(tokenRecord, id);
-}
-
-export function encodeToken(token: StoredToken): Uint8Array {
-  return bytesOf(tokenRecord, token);
 }
 
 /** Returns the token and its revision. */

@@ -13,9 +13,10 @@ import { createToken, formatToken, tokenIdOf, tokenKeys } from '../../peers/toke
 import { openSealedText, sealText } from '../certificates/authority.ts';
 import type { MemberContext } from '../member-context.ts';
 import { readAuthority } from '../members/roster.ts';
+import { putRecord } from '../own-records.ts';
 import { issuanceBy } from '../team/plan-issued.ts';
 import { readTeam } from '../team/stored-team.ts';
-import { encodeToken, readToken, readTokens, type StoredToken, tokenKey } from './records.ts';
+import { readToken, readTokens, type StoredToken, tokenKey, tokenRecord } from './records.ts';
 
 const daySeconds = 86_400;
 export const maxTokens = 20_000;
@@ -74,7 +75,7 @@ async function create(
   const over = stored.filter(({ expiresAt }) => expiresAt + daySeconds < now);
   await store.transact({
     success: [
-      { operation: 'put', key: tokenKey(token.id), value: encodeToken(record) },
+      putRecord(tokenRecord, record, token.id),
       ...over.slice(0, 100).map(({ id }) => ({ operation: 'delete' as const, key: tokenKey(id) })),
     ],
   });

@@ -12,6 +12,7 @@ import { messageOf } from '../../base/message-of.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { problemOf } from '../../base/problems/problem.ts';
 import { protocol } from '../../base/protocol.ts';
+import { within } from '../../base/within.ts';
 import { DialError } from '../../peers/dial.ts';
 import { type Endpoint, formatEndpoint } from '../../peers/endpoint.ts';
 import { RpcError } from '../../peers/rpc.ts';
@@ -73,7 +74,7 @@ export interface FormingOptions {
    * Runs before each attempt to join, and must not reject. `isWaiting` postpones the attempt. `text` says
    * what the machine waits for, or why it has not got the cluster's version.
    */
-  readonly updateFirst?: (
+  readonly updateFirst: (
     members: readonly AskForUpdate[],
   ) => Promise<{ readonly isWaiting: boolean; readonly text: string }>;
   /** The ids of clusters that this node's cluster has replaced. */
@@ -191,10 +192,7 @@ export class Forming {
     const own = this.#hello();
     const greetings = this.#chooseGreetings().map(({ key, endpoint }) => this.#greet(key, endpoint, own));
     // Do not wait long for machines that are off. A late answer still counts in a later round.
-    await Promise.race([
-      Promise.all(greetings),
-      new Promise((resolve) => setTimeout(resolve, answerMilliseconds)),
-    ]);
+    await within(answerMilliseconds, Promise.all(greetings));
     if (this.#clusterId === null && !this.#closed) {
       await this.#advance().catch((error: unknown) => {
         const message = messageOf(error);
@@ -367,18 +365,23 @@ export class Forming {
     this.#reason = reason;
   }
 
-  #endpointOf(id: NodeId): Endpoint | null {
-    return this.#peers.fresh(monotonicNow()).find((peer) => peer.id === id)?.endpoint ?? null;
-  }
-
-  async #awaitsUpdate(members: readonly NodeId[]): Promise<boolean> {
-    const { identity, guard, updateFirst } = this.#options;
-    const own = {
+  /** How this machine describes itself when it asks for an update, or to be enrolled. */
+  #application() {
+    const { identity, guard } = this.#options;
+    return {
       publicKey: identity.publicKey,
       serial: readMachineSerial(),
       proof: guard?.proof ?? null,
       protocol,
     };
+  }
+
+  #endpointOf(id: NodeId): Endpoint | null {
+    return this.#peers.fresh(monotonicNow()).find((peer) => peer.id === id)?.endpoint ?? null;
+  }
+
+  async #awaitsUpdate(members: readonly NodeId[]): Promise<boolean> {
+    const own = this.#application();
     const asks = members
       .flatMap((member) => this.#endpointOf(member) ?? [])
       .map(
@@ -386,7 +389,7 @@ export class Forming {
           async (wish) =>
             this.#linksNow().update(endpoint, { ...own, ...wish }),
       );
-    const { isWaiting = false, text = '' } = (await updateFirst?.(asks)) ?? {};
+    const { isWaiting, text } = await this.#options.updateFirst(asks);
     this.#updateText = text;
     if (isWaiting) {
       this.#refused = false;
@@ -407,13 +410,10 @@ export class Forming {
         // is more reliable than the addresses that this machine sees on its own interfaces.
         const address = `:${port()}`;
         const answer = await this.#linksNow().enrol(endpoint, {
+          ...this.#application(),
           name: identity.name,
-          publicKey: identity.publicKey,
           address,
           version,
-          protocol,
-          serial: readMachineSerial(),
-          proof: guard?.proof ?? null,
         });
         const authorities = splitBundle(answer.caCertificate).map(caHashOf);
         if (pinnedCa !== null && !authorities.includes(pinnedCa))

@@ -7,7 +7,7 @@ import type { Identity } from '../identity.ts';
 import { createSealingKey } from '../keys/sealing-key.ts';
 import type { Membership } from '../members/membership.ts';
 import type { Voucher } from '../vouchers/format/voucher.ts';
-import { createCharter, type OwnCharter, signCharter } from '../vouchers/proof.ts';
+import { createCharter, signCharter } from '../vouchers/proof.ts';
 
 /**
  * Creates a new cluster: its id, its CA, and the founder's certificate. Nothing is stored yet.
@@ -27,27 +27,15 @@ export async function foundCluster(
   const cluster = { name: clusterName, id: clusterId, bundle: caCertificate };
   const own = createCharter(cluster);
   const charter = voucher === null ? own : { ...own, charter: signCharter(own.charter, voucher, cluster) };
-  return toMembership(identity, { clusterId, certificate, caCertificate }, { authority, charter });
+  const membership = enrolledMembership(identity, { clusterId, certificate, caCertificate });
+  return { ...membership, authority, charter, newSealingKey: createSealingKey() };
 }
 
 /** Makes the membership from a member's answer to enrolment. */
-export function enrolledMembership(identity: Identity, answer: EnrolAnswer): Membership {
-  return toMembership(identity, answer, null);
-}
-
-function toMembership(
-  identity: Identity,
-  issued: { readonly clusterId: string; readonly certificate: string; readonly caCertificate: string },
-  founded: { readonly authority: Membership['authority']; readonly charter: OwnCharter } | null,
+export function enrolledMembership(
+  { id: nodeId, privateKey }: Identity,
+  { clusterId, certificate, caCertificate }: Pick<EnrolAnswer, 'clusterId' | 'certificate' | 'caCertificate'>,
 ): Membership {
-  const { clusterId, certificate, caCertificate } = issued;
-  const credentials = {
-    clusterId,
-    nodeId: identity.id,
-    privateKey: identity.privateKey,
-    certificate,
-    caCertificate,
-  };
-  if (founded === null) return { credentials, authority: null, charter: null, newSealingKey: null };
-  return { credentials, ...founded, newSealingKey: createSealingKey() };
+  const credentials = { clusterId, nodeId, privateKey, certificate, caCertificate };
+  return { credentials, authority: null, charter: null, newSealingKey: null };
 }

@@ -8,11 +8,13 @@
  */
 
 import type { ApiKeysAnswer } from '../../admin/protocol.ts';
+import type { Operation } from '../../datastore/state-machine/model.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import { sealText } from '../certificates/authority.ts';
 import type { MemberContext } from '../member-context.ts';
 import type { ReportBook } from '../members/reports.ts';
 import { apiKeysDueKey, apiKeysPendingKey, readRoster } from '../members/roster.ts';
+import { unchanged } from '../own-records.ts';
 import {
   type ApiKeys,
   apiKeysKey,
@@ -155,14 +157,12 @@ function requireKeys({ replica, sealing }: MemberContext): ApiKeys {
   return keys;
 }
 
-type Operations = Parameters<MemberContext['store']['transact']>[0]['success'];
-
-async function store(context: MemberContext, keys: ApiKeys, more: Operations): Promise<boolean> {
+async function store(context: MemberContext, keys: ApiKeys, more: readonly Operation[]): Promise<boolean> {
   const { sealing, replica } = context;
-  const is = replica.machine.view.get(apiKeysKey)?.modifyRevision ?? 0;
+
   const value = sealText(apiKeysRecord.encode(keys), sealing.key as Buffer);
   const { succeeded } = await context.store.transact({
-    compare: [{ key: apiKeysKey, target: 'modifyRevision', is }],
+    compare: [unchanged(replica.machine.view, apiKeysKey)],
     success: [{ operation: 'put', key: apiKeysKey, value }, ...more],
   });
   return succeeded;

@@ -6,22 +6,21 @@
  */
 
 import { createHash } from 'node:crypto';
-import { promisify } from 'node:util';
+import { isDeepStrictEqual, promisify } from 'node:util';
 import * as z from 'zod';
+import { realClock } from '../../base/clock.ts';
 import { generateKeyPair } from '../../base/host/async-crypto.ts';
 import { randomBytes } from '../../base/host/random.ts';
-import { clearTimeout, setTimeout } from '../../base/host/time.ts';
-import type { Log } from '../../base/logging/log.ts';
 import { oncePerObject } from '../../base/once-per-object.ts';
 import { defineRecord } from '../../base/records/record.ts';
+import { repeat } from '../../base/repeat.ts';
 import type { StateView } from '../../datastore/state-machine/reading.ts';
 import type { Store } from '../../datastore/store.ts';
-import type { RpcLinks } from '../../peers/rpc-links.ts';
-import type { Configuration, NodeId } from '../../raft/types.ts';
+import type { NodeId } from '../../raft/types.ts';
 import { openSealedText, sealText } from '../certificates/authority.ts';
 import { endOf, endsSoon } from '../certificates/authority-end.ts';
-import { keyOf } from '../own-records.ts';
-import type { SealingKeeper } from './sealing-key.ts';
+import type { MemberContext } from '../member-context.ts';
+import { keyOf, unchanged } from '../own-records.ts';
 
 export const apiKeysSchema = z.object({
   /** PKCS #8 in PEM. The first key signs tokens. A token is accepted if any of the keys has signed it. */
@@ -90,12 +89,12 @@ const proxyEnd = oncePerObject(({ certificate }: { readonly certificate: string 
 export async function makeApiKeys(making: ApiKeyMaking): Promise<void> {
   const { view, store, sealingKey, nowMilliseconds, makeProxyIdentity } = making;
   if (sealingKey === null) return;
-  const stored = view.get(apiKeysKey);
+  const compare = [unchanged(view, apiKeysKey)];
   const known = openApiKeys(view, sealingKey);
   if (known?.frontProxy !== undefined && !endsSoon(proxyEnd(known.frontProxy), nowMilliseconds)) return;
   const keys: ApiKeys = { ...(known ?? (await makeFirstKeys())), frontProxy: await makeProxyIdentity() };
   await store.transact({
-    compare: [{ key: apiKeysKey, target: 'modifyRevision', is: stored?.modifyRevision ?? 0 }],
+    compare,
     success: [{ operation: 'put', key: apiKeysKey, value: sealText(apiKeysRecord.encode(keys), sealingKey) }],
   });
 }
@@ -141,37 +140,26 @@ export function keysDigest({ secrets }: ApiKeys): string {
   return createHash('sha256').update(ids.join(' ')).digest('hex').slice(0, 32);
 }
 
-export interface ApiKeyKeeperOptions {
-  readonly self: NodeId;
-  readonly view: () => StateView;
-  readonly leader: () => NodeId | null;
-  readonly configuration: () => Configuration;
-  readonly sealing: Pick<SealingKeeper, 'key'>;
-  readonly request: RpcLinks['request'];
-  readonly log: Log;
-  /** Called with the keys when they become known, and after each change. */
-  readonly onKeys: (keys: ApiKeys) => void;
-}
-
 export class ApiKeyKeeper {
-  readonly #options: ApiKeyKeeperOptions;
-  #known = '';
+  readonly #context: MemberContext;
+  readonly #closed = new AbortController();
   #latest: ApiKeys | null = null;
-  #timer: NodeJS.Timeout | undefined;
-  #isClosed = false;
 
-  constructor(options: ApiKeyKeeperOptions) {
-    this.#options = options;
+  constructor(context: MemberContext) {
+    this.#context = context;
   }
 
-  /** Starts to look for the keys, and continues to look for changes. */
-  start(): void {
-    void this.#look();
-  }
-
-  /** The answer to a member that asks for the keys; null if this node cannot open them. */
-  answer(): ApiKeys | null {
-    return this.#open();
+  /** Looks for the keys from now on. Calls `onKeys` when they become known, and after each change. */
+  start(leader: () => NodeId | null, onKeys: (keys: ApiKeys) => void): void {
+    const { signal } = this.#closed;
+    void repeat({ clock: realClock, signal }, async () => {
+      const keys = this.open() ?? (await this.#ask(leader()));
+      if (keys !== null && !signal.aborted && !isDeepStrictEqual(keys, this.#latest)) {
+        this.#latest = keys;
+        onKeys(keys);
+      }
+      return this.#latest === null ? untilKnownMilliseconds : whenKnownMilliseconds;
+    });
   }
 
   /**
@@ -179,7 +167,7 @@ export class ApiKeyKeeper {
    * none.
    */
   get latest(): ApiKeys | null {
-    return this.#open() ?? this.#latest;
+    return this.open() ?? this.#latest;
   }
 
   /** The digest of the keys in the last call of `onKeys`; '' before the first call. */
@@ -188,41 +176,28 @@ export class ApiKeyKeeper {
   }
 
   close(): void {
-    this.#isClosed = true;
-    clearTimeout(this.#timer);
+    this.#closed.abort();
   }
 
-  async #look(): Promise<void> {
-    const keys = this.#open() ?? (await this.#ask());
-    if (this.#isClosed) return;
-    const text = keys === null ? '' : JSON.stringify(keys);
-    if (keys !== null && text !== this.#known) {
-      this.#known = text;
-      this.#latest = keys;
-      this.#options.onKeys(keys);
-    }
-    const pause = this.#known === '' ? untilKnownMilliseconds : whenKnownMilliseconds;
-    this.#timer = setTimeout(() => void this.#look(), pause);
-  }
-
-  #open(): ApiKeys | null {
-    const { view, sealing, log } = this.#options;
+  /** Returns null if this node cannot open the keys itself. */
+  open(): ApiKeys | null {
+    const { replica, sealing, log } = this.#context;
     if (sealing.key === null) return null;
     try {
-      return openApiKeys(view(), sealing.key);
+      return openApiKeys(replica.machine.view, sealing.key);
     } catch (error) {
       log.warn(`The keys of the Kubernetes API cannot be opened on this node: ${String(error)}`);
       return null;
     }
   }
 
-  async #ask(): Promise<ApiKeys | null> {
-    const { configuration, leader, self, request } = this.#options;
-    const { voters, outgoing } = configuration();
+  async #ask(leader: NodeId | null): Promise<ApiKeys | null> {
+    const { replica, identity, rpc } = this.#context;
+    const { voters, outgoing } = replica.status().configuration;
     // Ask the leader too, because a spare may not know the voters.
-    for (const id of new Set([leader(), ...voters, ...outgoing])) {
-      if (id === self || id === null) continue;
-      const answer = await request(id, 'cluster.apiKeys', {}, answerMilliseconds).catch(() => null);
+    for (const id of new Set([leader, ...voters, ...outgoing])) {
+      if (id === identity.id || id === null) continue;
+      const answer = await rpc.request(id, 'cluster.apiKeys', {}, answerMilliseconds).catch(() => null);
       const parsed = apiKeysSchema.safeParse(answer);
       if (parsed.success) return parsed.data;
     }

@@ -8,18 +8,16 @@ import type { Operation } from '../../datastore/state-machine/model.ts';
 import type { Store } from '../../datastore/store.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import type { NodeId } from '../../raft/types.ts';
-import type { MemberContext } from '../member-context.ts';
 import { addFeatures, readFeatures } from '../members/features.ts';
-import { type ReportBook, roleIn } from '../members/reports.ts';
+import { roleIn } from '../members/reports.ts';
 import { readRoster } from '../members/roster.ts';
+import type { RangesDutyOptions } from '../network/ranges-duty.ts';
 import { readRanges } from '../network/ranges-record.ts';
 import { ownPrefix } from '../own-records.ts';
 import { requiredProtocol } from '../previous-records.ts';
 import { kubernetesKey, storeKubernetesVersion } from './version-record.ts';
 
-interface Options {
-  readonly context: MemberContext;
-  readonly book: ReportBook;
+interface Options extends Pick<RangesDutyOptions, 'context' | 'book'> {
   /** The datastore with the objects of the Kubernetes API. */
   readonly objects: Store;
 }

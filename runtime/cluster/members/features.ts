@@ -5,16 +5,13 @@
  */
 
 import * as z from 'zod';
-import { monotonicNow } from '../../base/host/time.ts';
 import { protocolOfReport } from '../../base/previous-version.ts';
 import { oldestProtocol } from '../../base/protocol.ts';
 import { defineRecord } from '../../base/records/record.ts';
 import type { StateView } from '../../datastore/state-machine/reading.ts';
-import type { NodeId } from '../../raft/types.ts';
 import type { MemberContext } from '../member-context.ts';
-import { keyOf, putRecord, readRecord } from '../own-records.ts';
-import type { Report, ReportBook } from './reports.ts';
-import { readRoster } from './roster.ts';
+import { keyOf, putRecord, readRecord, unchanged } from '../own-records.ts';
+import type { Report } from './reports.ts';
 
 /**
  * The name of a feature: the Kubernetes controllers elect their leader with a datastore lease. Renewals of
@@ -78,22 +75,11 @@ export function isOutdated(
 /** Runs on the leader, in every round of its duties. Throws `StoreError`. */
 export async function switchFeaturesOn(
   context: MemberContext,
-  book: ReportBook,
-  own: FeatureReport,
+  readReports: () => readonly (Report | null)[],
 ): Promise<void> {
-  const { replica, identity } = context;
-  const { view } = replica.machine;
-  const enabled = readFeatures(view);
+  const enabled = readFeatures(context.replica.machine.view);
   if (knownFeatures.every((feature) => enabled.includes(feature))) return;
-  const now = monotonicNow();
-  const reportOf = (id: NodeId): FeatureReport | null => {
-    if (id === identity.id) return own;
-    return book.isFresh(id, now) ? (book.get(id)?.report ?? null) : null;
-  };
-  const added = planFeatures(
-    enabled,
-    readRoster(view).map(({ id }) => reportOf(id)),
-  );
+  const added = planFeatures(enabled, readReports());
   if (added.length > 0) await addFeatures(context, added);
 }
 
@@ -103,9 +89,9 @@ export async function addFeatures(
   added: readonly string[],
 ): Promise<void> {
   const { view } = replica.machine;
-  const revision = view.get(featuresKey)?.modifyRevision ?? 0;
+
   await store.transact({
-    compare: [{ target: 'modifyRevision', key: featuresKey, is: revision }],
+    compare: [unchanged(view, featuresKey)],
     success: [putRecord(featuresRecord, [...readFeatures(view), ...added])],
   });
   log.info({ features: added }, 'every member knows these features: they are switched on');

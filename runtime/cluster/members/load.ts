@@ -3,8 +3,8 @@
  * overloaded when it decides which nodes vote.
  */
 import * as z from 'zod';
-import { readFileSync } from '../../base/host/files.ts';
 import { os } from '../../base/host/system.ts';
+import { readTextOrEmpty } from '../read-text-or-empty.ts';
 
 export const loadSchema = z.object({
   /**
@@ -34,10 +34,6 @@ export function measureLoad(syncMilliseconds: readonly number[]): Load {
  * returns the free memory, which leaves out caches.
  */
 export function readAvailableMemory(): number {
-  try {
-    const match = /^MemAvailable:\s+(\d+) kB$/m.exec(readFileSync('/proc/meminfo', 'utf8'));
-    return match ? Number(match[1]) * 1024 : os.freemem();
-  } catch {
-    return os.freemem();
-  }
+  const match = /^MemAvailable:\s+(\d+) kB$/m.exec(readTextOrEmpty('/proc/meminfo'));
+  return match ? Number(match[1]) * 1024 : os.freemem();
 }

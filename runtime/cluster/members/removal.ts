@@ -9,9 +9,10 @@
 import type { ValidParams } from '../../admin/methods.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import type { NodeId, RaftStatus } from '../../raft/types.ts';
-import { allTokens, encodeEnrolment, enrolmentKey, readEnrolment } from '../enrolment/records.ts';
+import { allTokens, enrolmentRecord, readEnrolment } from '../enrolment/records.ts';
 import { findNode } from '../find-node.ts';
 import type { MemberContext } from '../member-context.ts';
+import { putRecord } from '../own-records.ts';
 import {
   apiKeysDueKey,
   encodeRemoved,
@@ -22,6 +23,7 @@ import {
   readRoster,
   removedKey,
   removingKey,
+  removingRecord,
   retiredKey,
   rotationDueKey,
 } from './roster.ts';
@@ -64,9 +66,7 @@ export async function beginRemoval(
     );
   // A retired machine has no seat to hand over.
   if (!force && members.some((one) => one.id === id)) {
-    await store.transact({
-      success: [{ operation: 'put', key: removingKey(id), value: encodeRemoved({ id, name }) }],
-    });
+    await store.transact({ success: [putRecord(removingRecord, { id, name }, id)] });
     context.log.warn({ node: name, id }, 'a node is to be removed: its seat is handed over first');
     return { id, name };
   }
@@ -106,7 +106,7 @@ async function deleteMember({ store, log, replica }: MemberContext, removed: Rem
       { operation: 'delete', key: nodeKey(id) },
       { operation: 'delete', key: retiredKey(id) },
       { operation: 'delete', key: removingKey(id) },
-      { operation: 'put', key: enrolmentKey, value: encodeEnrolment({ ...record, closed: 'removal' }) },
+      putRecord(enrolmentRecord, { ...record, closed: 'removal' }),
       { operation: 'delete', ...allTokens },
       { operation: 'put', key: rotationDueKey, value: encodeRemoved(removed) },
       // The node knew the keys of the Kubernetes API, so they must be replaced.

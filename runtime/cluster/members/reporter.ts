@@ -4,17 +4,12 @@
  */
 
 import type { NodeRole } from '../../admin/protocol.ts';
-import {
-  clearInterval,
-  clearTimeout,
-  dateNow,
-  monotonicNow,
-  setInterval,
-  setTimeout,
-} from '../../base/host/time.ts';
+import { realClock } from '../../base/clock.ts';
+import { clearInterval, dateNow, monotonicNow, setInterval, sleep } from '../../base/host/time.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { reportForPreviousVersion } from '../../base/previous-version.ts';
 import { protocol } from '../../base/protocol.ts';
+import { repeat } from '../../base/repeat.ts';
 import { version as trivetVersion } from '../../base/version.ts';
 import { ownHosts } from '../../peers/own-hosts.ts';
 import { RpcError } from '../../peers/rpc.ts';
@@ -58,8 +53,7 @@ export class Reporter {
   #spareCount = 0;
   #leaving = false;
   #asked = 0;
-  #timer: NodeJS.Timeout | undefined;
-  #closed = false;
+  readonly #closed = new AbortController();
   #isRemoved = false;
   #isCopy = false;
   #refusingMember: NodeId | null = null;
@@ -75,11 +69,7 @@ export class Reporter {
 
   constructor(context: MemberContext) {
     this.#context = context;
-    void this.#round();
-  }
-
-  get role(): NodeRole {
-    return this.#role;
+    void repeat({ clock: realClock, signal: this.#closed.signal, everyMilliseconds }, () => this.#round());
   }
 
   /**
@@ -187,7 +177,7 @@ export class Reporter {
     while (monotonicNow() < until) {
       const target = this.#target();
       if (target === null || (await this.#reportTo(target))?.leading === true) return;
-      await new Promise((resolve) => setTimeout(resolve, lastWordsPauseMilliseconds));
+      await sleep(lastWordsPauseMilliseconds);
     }
   }
 
@@ -198,8 +188,7 @@ export class Reporter {
   }
 
   close(): void {
-    this.#closed = true;
-    clearTimeout(this.#timer);
+    this.#closed.abort();
     clearInterval(this.#asking);
   }
 
@@ -212,14 +201,11 @@ export class Reporter {
 
   /** Runs beside the rounds, which spend most of their time waiting for an unreachable leader. */
   #askVoters(): void {
-    const { replica, rpc } = this.#context;
+    const { replica } = this.#context;
     const { id, leader, configuration } = replica.status();
     if (leader !== null) this.#cutOff.clear();
     if (leader !== null || replica.hasStopped || this.isRemoved || this.#isCopy) return;
-    const ask = async (voter: NodeId): Promise<void> => {
-      const answer = await rpc.request(voter, 'cluster.report', this.report(), answerMilliseconds);
-      this.#cutOff.hear(reportAnswerSchema.parse(answer), monotonicNow());
-    };
+    const ask = async (voter: NodeId) => this.#cutOff.hear(await this.#send(voter), monotonicNow());
     void Promise.allSettled(configuration.voters.filter((voter) => voter !== id).map(ask));
   }
 
@@ -234,7 +220,6 @@ export class Reporter {
     else await this.#reportTo(this.#target());
     // Do not wait for the write. If the disk hangs, the next reports must still go out to tell the leader.
     void addresses.save();
-    if (!this.#closed) this.#timer = setTimeout(() => void this.#round(), everyMilliseconds);
   }
 
   /**
@@ -255,13 +240,7 @@ export class Reporter {
   async #reportTo(target: NodeId | null): Promise<ReportAnswer | null> {
     if (target === null) return null;
     try {
-      const answer = await this.#context.rpc.request(
-        target,
-        'cluster.report',
-        this.report(),
-        answerMilliseconds,
-      );
-      const parsed = reportAnswerSchema.parse(answer);
+      const parsed = await this.#send(target);
       this.#isCopy = false;
       this.#refusingMember = null;
       this.#learn(target, parsed);
@@ -271,6 +250,11 @@ export class Reporter {
       if (this.#leaderHint === target) this.#leaderHint = null;
       return null;
     }
+  }
+
+  async #send(to: NodeId): Promise<ReportAnswer> {
+    const answer = await this.#context.rpc.request(to, 'cluster.report', this.report(), answerMilliseconds);
+    return reportAnswerSchema.parse(answer);
   }
 
   #noteRefusal(from: NodeId, code: string): void {
@@ -291,11 +275,9 @@ export class Reporter {
   #learn(from: NodeId, answer: ReportAnswer): void {
     const { addresses, identity, replica, log, removed } = this.#context;
     this.#leaderHint = answer.leading ? from : answer.leader;
-    if (!answer.leading) {
-      for (const { id, address } of answer.members)
-        if (id !== identity.id) addresses.learn(id, address, 'leader');
-      return;
-    }
+    for (const { id, address } of answer.members)
+      if (id !== identity.id) addresses.learn(id, address, 'leader');
+    if (!answer.leading) return;
     this.#cutOff.clear();
     removed.learn(answer.removed);
     this.#bundleHash = answer.bundleHash;
@@ -306,9 +288,7 @@ export class Reporter {
     if (answer.edition !== undefined) this.#context.settings.hearEdition(answer.edition);
     if (answer.ranges !== undefined) this.#context.ranges.hear(answer.ranges);
     this.#context.enrolmentKey.hear(answer.enrolmentKey, answer.enrolmentOpen);
-    for (const { id, address } of answer.members) {
-      if (id !== identity.id) addresses.learn(id, address, 'leader');
-    }
+
     if (answer.role !== this.#role) log.info({ role: answer.role }, 'this node has a new role');
     this.#role = answer.role;
     // Do not count the answer "spare" if the leader's term is lower than this node's: a stale leader may not

@@ -10,12 +10,8 @@ import { maxPartCharacters } from '../../config/cluster-settings.ts';
 import { maxTeamCharacters } from '../../config/team.ts';
 import type { Configuration, NodeId } from '../../raft/types.ts';
 import { clusterRangesSchema } from '../network/ranges-record.ts';
+import { nodeIdSchema } from '../node-id-schema.ts';
 import { loadSchema } from './load.ts';
-
-const nodeId = z
-  .string()
-  .regex(/^[0-9a-f]{16}$/)
-  .transform((id) => id as NodeId);
 
 /** Maximum number of networks in a report. Further ones are left out. */
 export const maxNetworks = 64;
@@ -84,7 +80,7 @@ export type Report = z.infer<typeof reportSchema>;
 export const reportAnswerSchema = z.object({
   /** Whether the answering node leads. If not, `leader` is the node that it believes is the leader. */
   leading: z.boolean(),
-  leader: nodeId.nullable(),
+  leader: nodeIdSchema.nullable(),
   term: z.int().min(0),
   role: z.enum(['voter', 'standby', 'spare']),
   /** False during a change of roles: `role` may then change soon. */
@@ -93,9 +89,9 @@ export const reportAnswerSchema = z.object({
    * Whether a node that is leaving may stop now: its seat has been handed over, or no node can take the seat.
    */
   mayLeave: z.boolean().default(true),
-  members: z.array(z.object({ id: nodeId, address: z.string() })),
+  members: z.array(z.object({ id: nodeIdSchema, address: z.string() })),
   /** The removed nodes. Spares need this list, because they have no copy of the datastore. */
-  removed: z.array(nodeId).default([]),
+  removed: z.array(nodeIdSchema).default([]),
   /** The hash of the present CAs. A spare cannot read the CAs from the datastore. */
   bundleHash: z.string().max(64).nullable().default(null),
   clock: z.number().default(0),

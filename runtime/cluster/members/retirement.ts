@@ -9,10 +9,11 @@ import { monotonicNow } from '../../base/host/time.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { MemberContext } from '../member-context.ts';
+import { bytesOf } from '../own-records.ts';
 import type { ReportBook } from './reports.ts';
 import {
-  encodeMember,
   type Member,
+  memberRecord,
   nodeKey,
   readRetired,
   readRoster,
@@ -55,7 +56,7 @@ async function move(
     // An operator may have removed the machine meanwhile.
     compare: [{ target: 'modifyRevision', key: removedKey(member.id), is: 0 }],
     success: [
-      { operation: 'put', key: to, value: encodeMember(member) },
+      { operation: 'put', key: to, value: bytesOf(memberRecord, member) },
       { operation: 'delete', key: from },
     ],
   });

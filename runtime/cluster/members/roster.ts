@@ -4,11 +4,13 @@
  */
 
 import * as z from 'zod';
+import { oncePerObject } from '../../base/once-per-object.ts';
 import { defineRecord } from '../../base/records/record.ts';
 import { after } from '../../datastore/state-machine/model.ts';
 import type { StateView } from '../../datastore/state-machine/reading.ts';
 import type { NodeId } from '../../raft/types.ts';
 import { bundleOf, type CertificateAuthority, openSealedText } from '../certificates/authority.ts';
+import { nodeIdSchema } from '../node-id-schema.ts';
 import { bytesOf, keyOf, ownPrefix, rangeOf, readRecord } from '../own-records.ts';
 
 const text = new TextEncoder();
@@ -31,10 +33,6 @@ export const apiKeysDueKey = text.encode(`${ownPrefix}api-keys-due`);
 /** Holds the id of the new key, and the reason for the change. The key is used once all members know it. */
 export const apiKeysPendingKey = text.encode(`${ownPrefix}api-keys-pending`);
 
-const nodeIdSchema = z
-  .string()
-  .regex(/^[0-9a-f]{16}$/)
-  .transform((id) => id as NodeId);
 const memberSchema = z.object({
   id: nodeIdSchema,
   name: z.string(),
@@ -43,9 +41,13 @@ const memberSchema = z.object({
   version: z.string(),
   failureDomain: z.string().nullable().default(null),
   weight: z.number().default(0),
+  /** The node joined with a token for spares: it may run workloads, but never holds the data. */
   spareOnly: z.boolean().default(false),
+  /** Missing for other members. */
   isWitness: z.boolean().optional(),
-}) as z.ZodType<Member>;
+});
+export type Member = Readonly<z.infer<typeof memberSchema>>;
+
 const removedSchema = z.object({ id: nodeIdSchema, name: z.string() });
 
 /** The leader writes it again from the member's next report. */
@@ -87,7 +89,7 @@ export const removedRecord = defineRecord({
   whenDamaged: 'useEmpty',
 });
 
-/** Without it, the members of those clusters do not join by themselves. */
+/** When a member of a replaced cluster comes back, it finds its cluster here, and joins as a new node. */
 export const predecessorsRecord = defineRecord({
   title: 'the list of replaced clusters',
   place: { datastore: 'predecessors' },
@@ -98,34 +100,14 @@ export const predecessorsRecord = defineRecord({
 });
 export const predecessorsKey = keyOf(predecessorsRecord);
 
-export interface Member {
-  readonly id: NodeId;
-  readonly name: string;
-  readonly address: string;
-  readonly version: string;
-  readonly failureDomain: string | null;
-  readonly weight: number;
-  /** The node joined with a token for spares: it may run workloads, but never holds the data. */
-  readonly spareOnly: boolean;
-  /** Missing for other members. */
-  readonly isWitness?: boolean;
-}
-
 /**
  * A node that was removed, or is about to be removed. After the removal, every member refuses its
  * connections.
  */
-export interface RemovedMember {
-  readonly id: NodeId;
-  readonly name: string;
-}
+export type RemovedMember = Readonly<z.infer<typeof removedSchema>>;
 
 export function nodeKey(id: NodeId): Uint8Array {
   return keyOf(memberRecord, id);
-}
-
-export function encodeMember(member: Member): Uint8Array {
-  return bytesOf(memberRecord, member);
 }
 
 /** The members in this node's copy of the state, sorted by id. */
@@ -220,14 +202,6 @@ function readText(view: StateView, key: Uint8Array): string {
   return stored === null ? '' : Buffer.from(stored.value).toString('utf8');
 }
 
-/**
- * Encodes the ids of the clusters that this cluster has replaced. When a member of such a cluster comes back,
- * it joins this cluster as a new node.
- */
-export function encodePredecessors(clusterIds: readonly string[]): Uint8Array {
-  return bytesOf(predecessorsRecord, clusterIds);
-}
-
 export function readPredecessors(view: StateView): readonly string[] {
   return readRecord(view, predecessorsRecord);
 }
@@ -241,16 +215,5 @@ export function parsePredecessors(stored: { readonly value: Uint8Array } | null)
  */
 export const userKeys = { key: new Uint8Array([0x20]), end: after(new Uint8Array(4096).fill(0xff)) };
 
-/**
- * Parsed members, so that each record is parsed only once. The cache key is the record's byte array. A
- * changed record gets a new array, so the cache is never stale.
- */
-const parsedMembers = new WeakMap<Uint8Array, Member | null>();
-
-function parseMember(value: Uint8Array): Member | null {
-  const known = parsedMembers.get(value);
-  if (known !== undefined) return known;
-  const member = memberRecord.decode(value);
-  parsedMembers.set(value, member);
-  return member;
-}
+/** Each record is parsed only once. A changed record gets a new byte array, so the result is never stale. */
+const parseMember = oncePerObject((value: Uint8Array) => memberRecord.decode(value));

@@ -2,12 +2,12 @@ import t from 'tap';
 import { protocol } from '../../base/protocol.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { MemberContext } from '../member-context.ts';
-import { keyOf } from '../own-records.ts';
+import { bytesOf, keyOf } from '../own-records.ts';
 import { putMark } from '../previous-records.ts';
 import type { Liveness } from './liveness.ts';
 import { ReportBook, reportSchema } from './reports.ts';
 import { RoleObserver } from './role-observer.ts';
-import { encodeMember, memberRecord, readRoster } from './roster.ts';
+import { memberRecord, readRoster } from './roster.ts';
 import { StatusObserver } from './status-observer.ts';
 
 t.test('a member whose protocol is too old is named with its step, and may not hold data', async (t) => {
@@ -20,7 +20,9 @@ t.test('a member whose protocol is too old is named with its step, and may not h
   });
   const identity = members[0]!;
   const items = ({ key }: { readonly key: Uint8Array }) =>
-    Buffer.from(key).equals(keyOf(memberRecord)) ? members.map((one) => ({ value: encodeMember(one) })) : [];
+    Buffer.from(key).equals(keyOf(memberRecord))
+      ? members.map((one) => ({ value: bytesOf(memberRecord, one) }))
+      : [];
   let hasMark = false;
   const get = (key: Uint8Array) => (hasMark && Buffer.from(key).equals(putMark.key) ? putMark : null);
   const configuration = { voters: [identity.id], outgoing: [], learners: [] };

@@ -7,8 +7,8 @@ import {
   readAddressRange,
   tunnelNames,
 } from '../../base/cluster-network.ts';
-import { readFileSync } from '../../base/host/files.ts';
 import { os } from '../../base/host/system.ts';
+import { readTextOrEmpty } from '../read-text-or-empty.ts';
 
 const routesFile = '/proc/net/route';
 const loopback = 'lo';
@@ -19,7 +19,7 @@ const nowhere = '*';
  * Returns ranges such as `192.168.1.0/24`, sorted: those of the machine's links, and those behind routers.
  */
 export function machineNetworks(): readonly string[] {
-  return networksOf(os.networkInterfaces(), readIfThere(routesFile));
+  return networksOf(os.networkInterfaces(), readTextOrEmpty(routesFile));
 }
 
 /** @param routes the text of /proc/net/route */
@@ -60,13 +60,4 @@ function routedRange(line: string, ignored: readonly string[]): readonly string[
  */
 function numberOf(text: string): number {
   return Buffer.from(text.padStart(8, '0'), 'hex').readUInt32LE();
-}
-
-function readIfThere(file: string): string {
-  try {
-    return readFileSync(file, 'utf8');
-  } catch {
-    // A sandbox may hide the file. Then only the networks of the machine's links are known.
-    return '';
-  }
 }

@@ -3,7 +3,8 @@ import { createLog } from '../../base/logging/log.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { MemberContext } from '../member-context.ts';
 import { type Report, ReportBook, reportSchema } from '../members/reports.ts';
-import { encodeMember } from '../members/roster.ts';
+import { memberRecord } from '../members/roster.ts';
+import { bytesOf } from '../own-records.ts';
 import { RangesDuty } from './ranges-duty.ts';
 
 const ids = ['a', 'b', 'c'].map((letter) => letter.repeat(16) as NodeId);
@@ -26,7 +27,7 @@ function makeLeader({ services = 0 } = {}) {
   }));
   const view = {
     get: () => (stored === null ? null : { value: Buffer.from(stored), modifyRevision: 1 }),
-    items: () => roster.map((member) => ({ value: encodeMember(member) })),
+    items: () => roster.map((member) => ({ value: bytesOf(memberRecord, member) })),
   };
   const context = {
     identity: { id: ids[0] },

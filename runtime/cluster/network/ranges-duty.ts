@@ -10,13 +10,14 @@ import type { NodeId } from '../../raft/types.ts';
 import type { MemberContext } from '../member-context.ts';
 import type { Report, ReportBook } from '../members/reports.ts';
 import { readRoster } from '../members/roster.ts';
+import { putRecord, unchanged } from '../own-records.ts';
 import { type ChosenRanges, chooseRanges, findOverlap, type MemberNetworks } from './choose-ranges.ts';
 import {
   type ClusterRanges,
-  encodeRanges,
   isComplete,
   type RangesRecord,
   rangesKey,
+  rangesRecord,
   readRanges,
 } from './ranges-record.ts';
 
@@ -113,15 +114,10 @@ export class RangesDuty {
 
   async #store(before: RangesRecord, after: RangesRecord): Promise<void> {
     const { store, replica, log } = this.#options.context;
-    const [old, next] = [before, after].map((record) => Buffer.from(encodeRanges(record))) as [
-      Buffer,
-      Buffer,
-    ];
-    if (next.equals(old)) return;
-    const revision = replica.machine.view.get(rangesKey)?.modifyRevision ?? 0;
+    if (rangesRecord.encode(after) === rangesRecord.encode(before)) return;
     await store.transact({
-      compare: [{ target: 'modifyRevision', key: rangesKey, is: revision }],
-      success: [{ operation: 'put', key: rangesKey, value: new Uint8Array(next) }],
+      compare: [unchanged(replica.machine.view, rangesKey)],
+      success: [putRecord(rangesRecord, after)],
     });
     log.info({ ...after }, 'the cluster has ranges of addresses for its pods and Services');
   }

@@ -3,7 +3,7 @@
 import * as z from 'zod';
 import { defineRecord } from '../../base/records/record.ts';
 import type { StateView } from '../../datastore/state-machine/reading.ts';
-import { bytesOf, keyOf, readRecord } from '../own-records.ts';
+import { keyOf, readRecord } from '../own-records.ts';
 import type { ChosenRanges } from './choose-ranges.ts';
 
 const rangeSchema = z.string().max(32).nullable().default(null);
@@ -42,19 +42,6 @@ export const rangesKey = keyOf(rangesRecord);
 /** Returns empty ranges if the cluster has not chosen any yet. */
 export function readRanges(view: StateView): RangesRecord {
   return readRecord(view, rangesRecord);
-}
-
-export function encodeRanges({ pods, services, isShared }: RangesRecord): Uint8Array {
-  return bytesOf(rangesRecord, { pods, services, isShared });
-}
-
-/**
- * Returns the record to carry over when a new cluster continues with the data of an earlier cluster
- * (`agent/member/renewal.ts`).
- */
-export function rangesToKeep(view: StateView): { readonly key: Uint8Array; readonly value: Uint8Array }[] {
-  const stored = view.get(rangesKey);
-  return stored === null ? [] : [{ key: rangesKey, value: stored.value }];
 }
 
 export function isComplete(ranges: ChosenRanges): boolean {

@@ -2,13 +2,16 @@
  * Decides whether a machine's voucher admits the machine. The inputs are the machine's proof and the
  * cluster's records.
  */
+
+import type { Comparison, PutOperation } from '../../datastore/state-machine/model.ts';
 import type { StateView } from '../../datastore/state-machine/reading.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { MemberContext } from '../member-context.ts';
 import { readMember } from '../members/roster.ts';
+import { putRecord, readRecord } from '../own-records.ts';
 import type { PublicVoucher } from './format/voucher.ts';
 import { objectToVoucher, readProof, type VoucherProof } from './proof.ts';
-import { encodeVoucher, readTrusted, readVoucher, type VoucherRecord, voucherKey } from './records.ts';
+import { readVoucher, trustedRecord, type VoucherRecord, voucherKey, voucherRecord } from './records.ts';
 
 export interface Ticket {
   /**
@@ -73,7 +76,7 @@ export function isOfMember(view: StateView, voucherId: string): boolean {
  * configuration.
  */
 export function trustedKeys(view: StateView, configured: readonly string[] = []): readonly string[] {
-  return [...new Set([...readTrusted(view).keys, ...configured])];
+  return [...new Set([...readRecord(view, trustedRecord), ...configured])];
 }
 
 /** @param voucher null if the machine shows no voucher of its own */
@@ -115,15 +118,12 @@ export function refusedMessage(id: string): string {
 export function spendTicket(
   { use }: Ticket,
   usedBy: NodeId,
-): {
-  readonly compare: { readonly target: 'modifyRevision'; readonly key: Uint8Array; readonly is: number }[];
-  readonly success: { readonly operation: 'put'; readonly key: Uint8Array; readonly value: Uint8Array }[];
-} {
+): { readonly compare: Comparison[]; readonly success: PutOperation[] } {
   if (use === null) return { compare: [], success: [] };
   const { id, name, serial } = use.voucher;
-  const key = voucherKey(id);
+
   return {
-    compare: [{ target: 'modifyRevision', key, is: use.revision }],
-    success: [{ operation: 'put', key, value: encodeVoucher({ id, name, serial, usedBy, refused: false }) }],
+    compare: [{ target: 'modifyRevision', key: voucherKey(id), is: use.revision }],
+    success: [putRecord(voucherRecord, { id, name, serial, usedBy, refused: false }, id)],
   };
 }

@@ -5,10 +5,11 @@
 
 import type { ValidParams } from '../../admin/methods.ts';
 import type { VouchersAnswer } from '../../admin/protocol.ts';
-import type { StateView } from '../../datastore/state-machine/reading.ts';
+import type { Operation, PutOperation } from '../../datastore/state-machine/model.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import type { MemberContext } from '../member-context.ts';
 import { authorityKey, readMember, readTrustBundle } from '../members/roster.ts';
+import { putRecord, readRecord, unchanged } from '../own-records.ts';
 import { trustedKeys } from './admission.ts';
 import { fingerprintOfKey } from './format/batch-key.ts';
 import { readClaim } from './format/manifest.ts';
@@ -17,19 +18,19 @@ import { createCharter, maxSignatures, type OwnCharter, signCharter } from './pr
 import {
   charterKey,
   encodeBatch,
-  encodeTrusted,
-  encodeVoucher,
   type ListedDevice,
   putCharter,
-  readBatches,
+  putTrusted,
   readCharter,
+  readDevices,
   readOwnCharter,
-  readTrusted,
   readVoucher,
   readVouchers,
   trustedKey,
+  trustedRecord,
   type VoucherRecord,
   voucherKey,
+  voucherRecord,
 } from './records.ts';
 
 /** Carries out the action and returns the state afterwards. Throws `RpcError` or `StoreError`. */
@@ -66,10 +67,9 @@ async function refuse(context: MemberContext, voucherId: string): Promise<void> 
     );
   }
   if (record?.refused) return;
-  const device = findDevice(view, voucherId);
-  const { name, serial } = device ?? { name: null, serial: null };
-  const value = encodeVoucher({ id: voucherId, name, serial, usedBy: null, refused: true });
-  await changeRecord(store, voucherId, revision, { operation: 'put', key: voucherKey(voucherId), value });
+  const { name = null, serial = null } = readDevices(view).find(({ id }) => id === voucherId) ?? {};
+  const refused = { id: voucherId, name, serial, usedBy: null, refused: true };
+  await changeRecord(store, voucherId, revision, putRecord(voucherRecord, refused, voucherId));
   log.warn({ voucher: voucherId }, 'a voucher was refused: it admits no machine');
 }
 
@@ -83,8 +83,6 @@ async function allow({ replica, store, log }: MemberContext, voucherId: string):
   await changeRecord(store, voucherId, revision, { operation: 'delete', key: voucherKey(voucherId) });
   log.warn({ voucher: voucherId }, 'a refused voucher is allowed again');
 }
-
-type Operation = NonNullable<Parameters<MemberContext['store']['transact']>[0]['success']>[number];
 
 async function changeRecord(
   store: MemberContext['store'],
@@ -133,16 +131,11 @@ async function claimBatch(context: MemberContext, text: string): Promise<string>
   // A cluster that was founded without a charter gets one now.
   const own = readOwnCharter(view, sealing.key) ?? createCharter(cluster);
   const charter = signCharter(own.charter, voucher, cluster);
-  const revisionOf = (key: Uint8Array): number => view.get(key)?.modifyRevision ?? 0;
-  const { keys } = readTrusted(view);
+
+  const keys = readRecord(view, trustedRecord);
   const { succeeded } = await store.transact({
-    compare: [charterKey, trustedKey, authorityKey].map((key) => {
-      return { target: 'modifyRevision', key, is: revisionOf(key) };
-    }),
-    success: [
-      { operation: 'put', key: trustedKey, value: encodeTrusted([...keys, manifest.key]) },
-      ...putCharter({ ...own, charter }, sealing.key),
-    ],
+    compare: [charterKey, trustedKey, authorityKey].map((key) => unchanged(view, key)),
+    success: [putTrusted([...keys, manifest.key]), ...putCharter({ ...own, charter }, sealing.key)],
   });
   if (!succeeded) throw new RpcError('busy', 'The cluster has just changed: take the batch over again.');
   log.warn(
@@ -157,12 +150,13 @@ async function claimBatch(context: MemberContext, text: string): Promise<string>
  * the datastore, so that all members trust them. Rejects with `StoreError`.
  */
 export async function adoptKeys({ replica, store, settings }: MemberContext): Promise<void> {
-  const { keys, revision } = readTrusted(replica.machine.view);
+  const { view } = replica.machine;
+  const keys: readonly string[] = readRecord(view, trustedRecord);
   const missing = (settings.now.cluster.enrolment.vouchers ?? []).filter((key) => !keys.includes(key));
   if (missing.length === 0) return;
   await store.transact({
-    compare: [{ target: 'modifyRevision', key: trustedKey, is: revision }],
-    success: [{ operation: 'put', key: trustedKey, value: encodeTrusted([...keys, ...missing]) }],
+    compare: [unchanged(view, trustedKey)],
+    success: [putTrusted([...keys, ...missing])],
   });
 }
 
@@ -173,30 +167,21 @@ export function foundingRecords(
   own: OwnCharter | null,
   founder: VoucherRecord['usedBy'],
   sealingKey: Buffer,
-): { readonly operation: 'put'; readonly key: Uint8Array; readonly value: Uint8Array }[] {
+): PutOperation[] {
   if (own === null) return [];
   const used = own.charter.signatures.flatMap((signed) => {
     const voucher = parsePublicVoucher(signed.voucher);
     if (voucher?.kind !== 'device') return [];
-    const { id: voucherId, name, serial } = voucher;
-    const value = encodeVoucher({ id: voucherId, name, serial, usedBy: founder, refused: false });
-    return [{ operation: 'put' as const, key: voucherKey(voucherId), value }];
+    const { id, name, serial } = voucher;
+    return putRecord(voucherRecord, { id, name, serial, usedBy: founder, refused: false }, id);
   });
   return [...putCharter(own, sealingKey), ...used];
-}
-
-function findDevice(view: StateView, voucherId: string): ListedDevice | null {
-  for (const part of readBatches(view)) {
-    const found = part.find((device) => device.id === voucherId);
-    if (found) return found;
-  }
-  return null;
 }
 
 function describe({ replica, settings }: MemberContext, claimed: string | null): VouchersAnswer {
   const view = replica.machine.view;
   const records = new Map(readVouchers(view).map((record) => [record.id, record]));
-  const devices = readBatches(view).flat();
+  const devices = readDevices(view);
   const listed = new Set(devices.map((device) => device.id));
   const more = [...records.values()].filter((record) => !listed.has(record.id));
   const describeOne = (device: ListedDevice): VouchersAnswer['vouchers'][number] => {

@@ -5,11 +5,12 @@
 
 import * as z from 'zod';
 import { defineRecord } from '../../base/records/record.ts';
+import type { PutOperation } from '../../datastore/state-machine/model.ts';
 import type { StateView } from '../../datastore/state-machine/reading.ts';
-import type { NodeId } from '../../raft/types.ts';
 import { openSealedText, sealText } from '../certificates/authority.ts';
 import { readMember } from '../members/roster.ts';
-import { bytesOf, keyOf, ownPrefix, rangeOf, readRecord, readRecords } from '../own-records.ts';
+import { nodeIdSchema } from '../node-id-schema.ts';
+import { bytesOf, keyOf, ownPrefix, putRecord, rangeOf, readRecord, readRecords } from '../own-records.ts';
 import type { BatchDevice } from './format/manifest.ts';
 import { voucherIdPattern } from './format/voucher-id.ts';
 import { type Charter, charterSchema, type OwnCharter } from './proof.ts';
@@ -29,17 +30,12 @@ export const devicesInAPart = 1_000;
  */
 const maxVouchers = 60_000;
 
-const nodeId = z
-  .string()
-  .regex(/^[0-9a-f]{16}$/)
-  .transform((id) => id as NodeId);
-
 const recordSchema = z.object({
   id: z.string().regex(voucherIdPattern),
   name: z.string().nullable(),
   serial: z.string().nullable(),
   /** The node that used the voucher; null if it was refused before anybody used it. */
-  usedBy: nodeId.nullable(),
+  usedBy: nodeIdSchema.nullable(),
   refused: z.boolean(),
 });
 /** A voucher that was used or refused. Other vouchers have no record. */
@@ -59,7 +55,7 @@ export const voucherRecord = defineRecord({
   whenDamaged: 'useEmpty',
 });
 
-/** The leader stores the keys of its configuration again. */
+/** If it has a key, machines need a voucher. The leader stores the keys of its configuration again. */
 export const trustedRecord = defineRecord({
   title: 'the keys of trusted batches',
   place: { datastore: 'voucher-keys' },
@@ -94,10 +90,6 @@ export function voucherKey(id: string): Uint8Array {
   return keyOf(voucherRecord, id);
 }
 
-export function encodeVoucher(record: VoucherRecord): Uint8Array {
-  return bytesOf(voucherRecord, record);
-}
-
 /**
  * Returns the record with its revision. A write checks that the revision is unchanged, so that two changes
  * cannot overwrite each other.
@@ -116,17 +108,8 @@ export function readVouchers(view: StateView): VoucherRecord[] {
   return readRecords(view, voucherRecord);
 }
 
-/** The public keys of the trusted batches. If there is at least one key, machines need a voucher. */
-export function readTrusted(view: StateView): {
-  readonly keys: readonly string[];
-  readonly revision: number;
-} {
-  const stored = view.get(trustedKey);
-  return { keys: trustedRecord.decode(stored?.value), revision: stored?.modifyRevision ?? 0 };
-}
-
-export function encodeTrusted(keys: readonly string[]): Uint8Array {
-  return bytesOf(trustedRecord, [...new Set(keys)].sort());
+export function putTrusted(keys: readonly string[]): PutOperation {
+  return putRecord(trustedRecord, [...new Set(keys)].sort());
 }
 
 /** Returns the list of a batch's devices, split into several keys and values. */
@@ -142,14 +125,6 @@ export function encodeBatch(
     const key = keyOf(batchRecord, `${batch}/${String(i).padStart(4, '0')}`);
     return { key, value: bytesOf(batchRecord, part) };
   });
-}
-
-/**
- * The devices of all batches that an operator has claimed (`trivet vouchers claim`), one list for each stored
- * value.
- */
-export function readBatches(view: StateView): (readonly ListedDevice[])[] {
-  return readRecords(view, batchRecord);
 }
 
 /**
@@ -171,12 +146,9 @@ export function readOwnCharter(view: StateView, sealingKey: Buffer): OwnCharter 
 }
 
 /** The operations that store the charter, with its private key sealed. */
-export function putCharter(
-  { charter, privateKey }: OwnCharter,
-  sealingKey: Buffer,
-): { readonly operation: 'put'; readonly key: Uint8Array; readonly value: Uint8Array }[] {
+export function putCharter({ charter, privateKey }: OwnCharter, sealingKey: Buffer): PutOperation[] {
   return [
-    { operation: 'put', key: charterKey, value: bytesOf(charterRecord, charter) },
+    putRecord(charterRecord, charter),
     { operation: 'put', key: charterSealedKey, value: sealText(privateKey, sealingKey) },
   ];
 }
@@ -192,10 +164,14 @@ export function vouchersToKeep(view: StateView): { readonly key: Uint8Array; rea
   const worthless = readVouchers(view)
     .filter(({ usedBy }) => usedBy === null || readMember(view, usedBy) === null)
     .slice(0, maxVouchers);
-  const trusted = view.get(trustedKey);
   return [
-    ...(trusted === null ? [] : [{ key: trustedKey, value: trusted.value }]),
-    ...batches.map(({ key, value }) => ({ key, value })),
-    ...worthless.map((record) => ({ key: voucherKey(record.id), value: encodeVoucher(record) })),
+    ...[view.get(trustedKey) ?? []].flat(),
+    ...batches,
+    ...worthless.map((record) => putRecord(voucherRecord, record, record.id)),
   ];
+}
+
+/** The devices of all batches that an operator has claimed (`trivet vouchers claim`). */
+export function readDevices(view: StateView): readonly ListedDevice[] {
+  return readRecords(view, batchRecord).flat();
 }
