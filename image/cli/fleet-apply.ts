@@ -1,4 +1,5 @@
 /** Runs the operations of `apply-operations.ts`. Each returns the lines to print. */
+
 import type { Input } from '../../runtime/cli/words/command.ts';
 import { configurationSchema } from '../../runtime/components/fleet/format/orders.ts';
 import { BuildError } from '../base/build-error.ts';
@@ -15,7 +16,7 @@ import { openRenderer } from '../fleet/sites/render/site-renderer.ts';
 import { pauseRevision } from '../fleet/sites/waves/pause-revision.ts';
 import { printable } from '../fleet/status/printable.ts';
 import { describeRollout, formatRollout } from '../fleet/waves/describe-rollout.ts';
-import { fleetDirectoryOf } from './fleet-operation.ts';
+import { fleetDirectoryOf, warn } from './fleet-operation.ts';
 import { readRules } from './fleet-rollout.ts';
 import { explainFailure } from './sites.ts';
 
@@ -132,8 +133,4 @@ function listChanges(changed: Published['changed']): Words {
     nameSites(same.map(({ site }) => site)),
     ...same[0]!.changes.map((change) => `  ${printable(change)}`),
   ]);
-}
-
-function warn(text: string): void {
-  process.stderr.write(`warning: ${text}\n`);
 }

@@ -1,4 +1,5 @@
 /** `trivet fleet check` and `trivet fleet policies`. */
+
 import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { messageOf } from '../../runtime/base/message-of.ts';
@@ -9,11 +10,11 @@ import { iamPolicyOf } from '../fleet/sites/bucket-rights.ts';
 import { checkCredentials, describeVerdicts, hasPassed } from '../fleet/sites/buckets/check-credentials.ts';
 import { readFleet } from '../fleet/sites/fleet-directory.ts';
 import { printableJson, printableLines } from '../fleet/status/printable.ts';
-import { fleetDirectoryOf } from './fleet-operation.ts';
+import { fleetDirectoryOf, warn } from './fleet-operation.ts';
 
 export async function checkCommand(input: Input, batch: string): Promise<void> {
   const fleet = await readFleet(fleetDirectoryOf(input));
-  const warn = (text: string) => void process.stderr.write(`warning: ${text}\n`);
+
   const verdicts = await checkCredentials(fleet, batch, warn).catch((error: unknown) => {
     if (error instanceof BuildError) throw error;
     throw new BuildError(

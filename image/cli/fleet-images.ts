@@ -1,4 +1,5 @@
 /** Runs `trivet fleet image`. Each action returns the lines to print. */
+
 import { redrawLine } from '../../runtime/base/terminal-output.ts';
 import { alignColumns } from '../../runtime/cli/align-columns.ts';
 import type { Input } from '../../runtime/cli/words/command.ts';
@@ -14,7 +15,7 @@ import { pruneImages } from '../fleet/sites/images/prune-images.ts';
 import { knownPlatforms } from '../fleet/sites/images/read-source.ts';
 import { openAccess } from '../fleet/sites/order-files.ts';
 import { printableLines } from '../fleet/status/printable.ts';
-import { fleetDirectoryOf } from './fleet-operation.ts';
+import { fleetDirectoryOf, warn } from './fleet-operation.ts';
 import { explainExpected } from './requests.ts';
 
 type Lines = readonly string[];
@@ -87,7 +88,7 @@ async function remove(directory: string, _input: Input, image: string): Promise<
 
 async function prune(directory: string, input: Input): Promise<Lines> {
   const [isDryRun, force] = [input.flag('dryRun'), input.flag('force')];
-  const warn = (text: string) => void process.stderr.write(`warning: ${text}\n`);
+
   const access = await openAccess(directory, await readFleet(directory));
   const { deleted, recent, needed } = await pruneImages(access, { isDryRun, force, warn });
   return [

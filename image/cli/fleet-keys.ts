@@ -1,4 +1,5 @@
 /** Runs the operations of `key-operations.ts`. Each returns the lines to print. */
+
 import type { Input } from '../../runtime/cli/words/command.ts';
 import { sitePattern } from '../../runtime/components/fleet/declaration.ts';
 import { idOf } from '../../runtime/components/fleet/format/keys.ts';
@@ -23,7 +24,7 @@ import {
 import { describeObsolete, describePins, pinMachines, settleKeys } from '../fleet/sites/keys/settle-keys.ts';
 import { readSites } from '../fleet/sites/read-sites.ts';
 import { printableLines } from '../fleet/status/printable.ts';
-import { fleetDirectoryOf } from './fleet-operation.ts';
+import { fleetDirectoryOf, warn } from './fleet-operation.ts';
 import { readLabels } from './fleet-status.ts';
 import { explainFailure, readOption } from './sites.ts';
 
@@ -144,7 +145,7 @@ function optionsOf(input: Input, names: Words = []): ChangeOptions {
     directory: fleetDirectoryOf(input),
     force: input.flag('force'),
     discard: input.flag('discard'),
-    warn: (text) => void process.stderr.write(`warning: ${text}\n`),
+    warn,
     select: (fleet) => selectSites(fleet, input, names),
   };
 }

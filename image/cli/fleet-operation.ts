@@ -21,6 +21,10 @@ export function fleetDirectoryOf(input: Input): string {
   return input.text('fleet') ?? 'fleet';
 }
 
+export function warn(text: string): void {
+  process.stderr.write(`warning: ${text}\n`);
+}
+
 /** The options of all operations. Each is marked with its operation, unless all operations take it. */
 export function mergeOptions(operations: readonly FleetOperation[]): readonly Option[] {
   const isShared = (option: Option): boolean => operations.every(({ options }) => options.includes(option));

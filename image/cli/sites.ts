@@ -1,4 +1,5 @@
 /** Runs the operations of `site-operations.ts`. Each returns the lines to print. */
+
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import type { Input } from '../../runtime/cli/words/command.ts';
@@ -11,7 +12,7 @@ import { addSites } from '../fleet/sites/add-sites.ts';
 import { describeWideRights, readAddress } from '../fleet/sites/buckets/read-address.ts';
 import { createFleet, findSite, lockFleet, writeFleet } from '../fleet/sites/change-fleet.ts';
 import { checkSite } from '../fleet/sites/read-sites.ts';
-import { fleetDirectoryOf } from './fleet-operation.ts';
+import { fleetDirectoryOf, warn } from './fleet-operation.ts';
 
 type Words = readonly string[];
 
@@ -34,7 +35,7 @@ async function create(directory: string, input: Input, [address = '']: Words): P
   const bucket = readAddress({ address, region: input.text('region'), ca });
   await createFleet(directory, bucket);
   const warning = describeWideRights(bucket);
-  if (warning !== null) process.stderr.write(`warning: ${warning}\n`);
+  if (warning !== null) warn(warning);
   return [
     `A new fleet is in ${directory}:`,
     '',
