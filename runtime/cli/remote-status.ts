@@ -16,8 +16,8 @@ const pauseMilliseconds = 1_000;
 const restFactor = 2;
 
 /**
- * Prints the cluster's status and, without `--json`, the key of the node that answered. With `--wait-ha`, first
- * waits until the cluster is highly available, even if the node does not answer yet.
+ * Prints the cluster's status and, without `--json`, the key of the node that answered. With `--wait-ha`,
+ * first waits until the cluster is highly available, even if the node does not answer yet.
  */
 export async function remoteStatusCommand(remote: RemoteOptions, input: Input): Promise<void> {
   const seconds = input.count('timeout', 1);

@@ -13,8 +13,8 @@ import type { Input } from './words/command.ts';
 import { CommandError } from './words/command-error.ts';
 
 /**
- * Prints the status. With `--wait-ha` it waits until the cluster is highly available, and fails after the time
- * limit.
+ * Prints the status. With `--wait-ha` it waits until the cluster is highly available, and fails after the
+ * time limit.
  */
 export async function statusCommand(socket: string, input: Input): Promise<void> {
   const seconds = input.count('timeout', 1);

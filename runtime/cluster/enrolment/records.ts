@@ -24,7 +24,6 @@ export const clockRecord = defineRecord({
   empty: 0,
   whenDamaged: 'useEmpty',
 });
-export const clockKey = keyOf(clockRecord);
 
 /** If it is damaged, enrolment counts as closed until an operator opens it. */
 export const enrolmentRecord = defineRecord({

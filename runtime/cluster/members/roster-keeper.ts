@@ -1,22 +1,22 @@
 /** Keeps the roster up to date with the members' reports. Only the leader writes it. */
 import { defaultPeerPort, isLinkLocal, parseEndpoint } from '../../peers/address-book.ts';
 import type { NodeId } from '../../raft/types.ts';
-import type { LeaderDutiesOptions } from '../leader-duties.ts';
 import type { MemberContext } from '../member-context.ts';
 import { putRecord } from '../own-records.ts';
 import type { Report, ReportBook } from './reports.ts';
 import { type Member, memberRecord, readMember, readRoster, removedKey } from './roster.ts';
 
+export interface OwnEntry {
+  readonly ownReport: () => Report;
+  readonly ownAddress: () => string;
+}
+
 export class RosterKeeper {
   readonly #context: MemberContext;
   readonly #book: ReportBook;
-  readonly #own: Pick<LeaderDutiesOptions, 'ownReport' | 'ownAddress'>;
+  readonly #own: OwnEntry;
 
-  constructor(
-    context: MemberContext,
-    book: ReportBook,
-    own: Pick<LeaderDutiesOptions, 'ownReport' | 'ownAddress'>,
-  ) {
+  constructor(context: MemberContext, book: ReportBook, own: OwnEntry) {
     this.#context = context;
     this.#book = book;
     this.#own = own;

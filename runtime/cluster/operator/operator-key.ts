@@ -9,7 +9,6 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { generateKeyPairSync } from '../../base/host/random.ts';
 import { os } from '../../base/host/system.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { readTextOrEmpty } from '../read-text-or-empty.ts';
 
 export const operatorKeyFile = 'operator.key';
 export const operatorPublicFile = 'operator.pub';
@@ -56,7 +55,7 @@ export function operatorDirectories(): string[] {
   const ofRecipes = keyDirectoriesIn(personalKeysDirectory()).filter(hasKey);
   const recipes = ofRecipes.length === 0 ? '' : readProjectRecipes();
   const isOfProject = (directory: string): boolean => {
-    const fingerprint = readTextOrEmpty(path.join(directory, fingerprintFile)).trim();
+    const fingerprint = readIfPossible(path.join(directory, fingerprintFile)).trim();
     return fingerprint !== '' && recipes.includes(fingerprint);
   };
   return [...new Set(['keys', ...ofRecipes.filter(isOfProject), personalDirectory(), ...ofRecipes])].filter(
@@ -72,15 +71,24 @@ export function operatorDirectory(): string {
 /** Returns the directory that has the private half of one of these keys. Default: `operatorDirectory`. */
 export function directoryOfOperators(publicKeys: readonly string[]): string {
   const isNamed = (directory: string): boolean =>
-    publicKeys.includes(readTextOrEmpty(path.join(directory, operatorPublicFile)).trim());
+    publicKeys.includes(readIfPossible(path.join(directory, operatorPublicFile)).trim());
   return operatorDirectories().find(isNamed) ?? operatorDirectory();
 }
 
 function readProjectRecipes(): string {
   return readdirSync('.')
     .filter((name) => /\.ya?ml$/.test(name))
-    .map((name) => readTextOrEmpty(name))
+    .map(readIfPossible)
     .join('\n');
+}
+
+/** These files only decide which key is tried first, so an unreadable one counts as empty. */
+function readIfPossible(file: string): string {
+  try {
+    return readFileSync(file, 'utf8');
+  } catch {
+    return '';
+  }
 }
 
 /**
