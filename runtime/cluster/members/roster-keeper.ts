@@ -2,8 +2,9 @@
 import { defaultPeerPort, isLinkLocal, parseEndpoint } from '../../peers/address-book.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { MemberContext } from '../member-context.ts';
+import { putRecord } from '../own-records.ts';
 import type { Report, ReportBook } from './reports.ts';
-import { encodeMember, type Member, nodeKey, readMember, readRoster, removedKey } from './roster.ts';
+import { type Member, memberRecord, readMember, readRoster, removedKey } from './roster.ts';
 
 export interface OwnEntry {
   readonly ownReport: () => Report;
@@ -46,7 +47,7 @@ export class RosterKeeper {
       await store.transact({
         // The member may have been removed meanwhile.
         compare: [{ target: 'modifyRevision', key: removedKey(member.id), is: 0 }],
-        success: [{ operation: 'put', key: nodeKey(member.id), value: encodeMember(member) }],
+        success: [putRecord(memberRecord, member, member.id)],
       });
     }
   }
