@@ -12,12 +12,15 @@ const permitted: readonly string[] = [
   // The API server validates what the others read. Its admission plugins also see custom resources.
   `${kubernetes}/apiserver/`,
   `${kubernetes}/network/admit-hosts.ts`,
+  // Admission plugins call it with pods that are not validated yet.
+  `${kubernetes}/api/named-devices.ts`,
   // The API server passes on the answers of aggregated servers without validating them.
   `${kubernetes}/client/answers.ts`,
   `${kubernetes}/client/discover.ts`,
   `${kubernetes}/client/lists.ts`,
   `${components}/autoscaler/read-metrics.ts`,
   // These rules also apply to manifests that are not applied yet, and to those in Helm's records.
+  `${kubernetes}/controllers/volumes/copy-marks.ts`,
   `${kubernetes}/controllers/writers/claim-use.ts`,
   `${kubernetes}/controllers/writers/helm-upgrades.ts`,
   `${kubernetes}/controllers/writers/one-writer.ts`,
@@ -41,30 +44,11 @@ const permitted: readonly string[] = [
   'image/fleet/sites/',
 ];
 
-/** Files and folders that are not converted yet. Do not add to this list. */
-const pending: readonly string[] = [
-  `${kubernetes}/api/named-devices.ts`,
-  `${kubernetes}/controllers/volumes/copy-marks.ts`,
-  `${components}/alerts/watch-site.ts`,
-  `${components}/backup/calls.ts`,
-  `${components}/backup/restore/run-restores.ts`,
-  `${components}/backup/snapshots/run-clones.ts`,
-  `${components}/backup/volumes/open-volume.ts`,
-  `${components}/devices/start.ts`,
-  `${components}/monitoring/start.ts`,
-  `${components}/problems/keep-list.ts`,
-  `${components}/retirement/evacuate.ts`,
-  `${components}/retirement/start.ts`,
-  `${components}/runner/rights.ts`,
-  `${components}/storage/default-class/start.ts`,
-  `${components}/storage/leader/run-volumes.ts`,
-];
-
 /** Returns one sentence for each file that imports the readers and is not listed. */
 export function checkStringPaths(sources: readonly SourceFile[]): string[] {
   return sources
     .filter(({ path }) => !/\.test\.tsx?$|\b(testing|tests)\/|^image\/dev\//.test(path))
-    .filter(({ path }) => ![...permitted, ...pending].some((place) => path.startsWith(place)))
+    .filter(({ path }) => !permitted.some((place) => path.startsWith(place)))
     .filter(({ text }) => /\/read-path\.ts'/.test(text))
     .map(
       ({ path }) =>

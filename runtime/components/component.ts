@@ -14,6 +14,7 @@ import type { Store } from '../datastore/store.ts';
 import type { PolicyRule } from '../kubernetes/apiserver/authorization/policy-rule.ts';
 import type { ApiServer } from '../kubernetes/apiserver/http/api-server.ts';
 import type { MetricPage } from '../kubernetes/apiserver/metrics/metric-page.ts';
+import type { ApiClient } from '../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../kubernetes/client/controller-context.ts';
 import type { NodeObservation } from '../kubernetes/controllers/nodes/node-object.ts';
 import type { PageFolder } from '../kubernetes/node/connections/agent-pages.ts';
@@ -32,6 +33,8 @@ export interface Component extends Omit<Declaration, 'isEnabled'> {
 }
 
 export interface ComponentModule {
+  /** Of its `client`. The part before the slash is the field manager. Default: `trivet-NAME/1`. */
+  readonly userAgent?: string;
   /** The requests that it may send to the API (`runner/rights.ts`). Default: all. */
   readonly rights?: (config: LiveConfig) => AddonRights;
   /** Imports the further code that `start` will need, while the node still waits for its cluster. */
@@ -42,8 +45,15 @@ export interface ComponentModule {
    * Called by `trivet disable` on one node, after the addon has stopped. Removes the addon's own objects, and
    * its entries in the status of users' objects. It may be repeated.
    */
-  readonly cleanUp?: (services: NodeServices, options: { readonly deleteData: boolean }) => Promise<void>;
+  readonly cleanUp?: (context: CleanUpContext) => Promise<void>;
 }
+
+export interface CleanUpContext extends Pick<ComponentContext, 'client' | 'clock'> {
+  readonly deleteData: boolean;
+}
+
+/** The time in which this node leads a component. */
+export interface Term extends ControllerContext, Pick<ComponentContext, 'client'> {}
 
 export interface AddonRights {
   readonly everywhere?: readonly PolicyRule[];
@@ -52,10 +62,8 @@ export interface AddonRights {
 }
 
 export interface RunningComponent {
-  /**
-   * Called on one node of the cluster. Works until `context.signal` aborts, and writes only through `server`.
-   */
-  readonly lead?: (context: ControllerContext, server: Server) => void;
+  /** Called on one node. Works until `term.signal` aborts. Writes only through `term.client` or `server`. */
+  readonly lead?: (term: Term, server: Server) => void;
   /** Returns the problems that this node knows. It is called every few seconds, so it must be cheap. */
   readonly problems?: () => readonly Problem[];
   /** Reads problems from the API, with the same result on every node. Not called without a quorum. */
@@ -89,6 +97,8 @@ export type StopReason = 'disabled' | 'restart' | 'shutdown';
 export interface UsableComponents {}
 
 export interface ComponentContext extends NodeServices {
+  /** Has the component's `rights` and `userAgent`. */
+  readonly client: ApiClient;
   readonly signal: AbortSignal;
   /** Announces each change of `config()`. */
   readonly configChanges: Input;

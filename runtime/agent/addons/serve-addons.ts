@@ -96,8 +96,9 @@ export async function cleanUpAddon(
   if (runner.statusOf(name).state !== 'disabled')
     throw new AdminRefusal('busy', `${name} still runs on this node, so nothing was removed. ${again}`);
   const code = await components.find((component) => component.name === name)?.load();
-  const server = new RightsGuard(name, code ?? {}, services).server(services.server);
-  await code?.cleanUp?.({ ...services, server }, { deleteData }).catch((error: unknown) => {
+  const rights = new RightsGuard(name, code ?? {}, services);
+  const client = rights.client(rights.server(services.server));
+  await code?.cleanUp?.({ client, clock: services.clock, deleteData }).catch((error: unknown) => {
     throw new AdminRefusal(
       'unavailable',
       `${name} is disabled, but not all of its objects were removed (${messageOf(error)}). ${again}`,

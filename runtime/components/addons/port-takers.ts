@@ -13,6 +13,7 @@ import { isServedByHost, loadBalancerAddresses } from '../../kubernetes/network/
 import type { NodeNetwork } from '../../kubernetes/node/network/node-network.ts';
 import { ownHosts } from '../../peers/own-hosts.ts';
 import type { NodeServices } from '../component.ts';
+import { hasEnded } from '../problems/application-problems.ts';
 
 /** Returns a function that names the objects that take a TCP port, such as `the Service shop/web`. */
 export function followPortTakers({ runningNode, config }: Pick<NodeServices, 'runningNode' | 'config'>) {
@@ -52,7 +53,7 @@ function takesPort(service: Service, hosts: readonly string[], wanted: number): 
 }
 
 function hasHostPort(pod: Pod, port: number): boolean {
-  if (['Succeeded', 'Failed'].includes(pod.status?.phase ?? '')) return false;
+  if (hasEnded(pod)) return false;
   return hostPortsOf(pod).some(({ hostPort, protocol = 'TCP' }) => hostPort === port && protocol === 'TCP');
 }
 

@@ -1,12 +1,11 @@
 /** Keeps what a node needs to report after a restart without a quorum: secret URLs, and its own alerts. */
 
-import path from 'node:path';
 import { within } from '../../base/within.ts';
 import { addonSettings } from '../../config/addons/list.ts';
-import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
-import { CopyFiles } from '../../kubernetes/node/local-copy/copy-files.ts';
 import type { ComponentContext } from '../component.ts';
+import { copyFilesOf } from '../containers/start.ts';
+import { secretText } from '../own-secret.ts';
 import { type Alert, alertsRecord, parseAlerts } from './alert.ts';
 import { secretNameIn, urlSettings } from './declaration.ts';
 import type { StoredAlerts } from './notifier.ts';
@@ -15,20 +14,14 @@ const limitMilliseconds = 5_000;
 
 export class LocalRecord {
   readonly #context: ComponentContext;
-  readonly #client: ApiClient;
-  readonly #files: CopyFiles;
+  readonly #files;
   /** The URLs by the names of their settings, `alerts` and `sightings`. */
   readonly #values: Map<string, string>;
   #writing: Promise<void> = Promise.resolve();
 
-  constructor(context: ComponentContext, client: ApiClient) {
-    const { clusterId, privateKey } = context.credentials();
+  constructor(context: ComponentContext) {
     this.#context = context;
-    this.#client = client;
-    this.#files = new CopyFiles(
-      path.join(context.config().dataDirectory, 'alerts'),
-      `${clusterId} ${privateKey}`,
-    );
+    this.#files = copyFilesOf(context, 'alerts');
     this.#values = this.#files.load() as Map<string, string>;
   }
 
@@ -57,8 +50,10 @@ export class LocalRecord {
     const reads = urlSettings.map(async (kind) => {
       const name = secretNameIn(settings[kind]);
       if (name === null) return void this.#values.delete(kind);
-      const secret = await this.#client.find(refIn(resources.secrets, { namespace: 'kube-system', name }));
-      this.#values.set(kind, Buffer.from(secret?.data?.[kind] ?? '', 'base64').toString());
+      const secret = await this.#context.client.find(
+        refIn(resources.secrets, { namespace: 'kube-system', name }),
+      );
+      this.#values.set(kind, secretText(secret, kind));
     });
     await within(limitMilliseconds, Promise.allSettled(reads));
     await this.#save();

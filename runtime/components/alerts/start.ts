@@ -8,10 +8,9 @@ import { addonSettings } from '../../config/addons/list.ts';
 import { jsonAnswer } from '../../kubernetes/apiserver/http/plain-answers.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { perform } from '../../kubernetes/client/writes.ts';
-import type { ComponentContext, NodeServices, RunningComponent, Server } from '../component.ts';
+import type { CleanUpContext, ComponentContext, RunningComponent } from '../component.ts';
 import { fleetSiteOf } from '../fleet/declaration.ts';
 import { readStatuses } from '../problems/read-statuses.ts';
-import { componentClient } from '../runner/rights.ts';
 import { alertOf } from './alert.ts';
 import { LocalRecord } from './local-record.ts';
 import { methods } from './methods.ts';
@@ -28,9 +27,8 @@ const limitMilliseconds = 5_000;
 const teamsNote = ' (if no card appears, see the workflow’s run history)';
 
 export async function start(context: ComponentContext): Promise<RunningComponent> {
-  const { config, clock, credentials } = context;
-  const client = clientOf(context.server);
-  const record = new LocalRecord(context, client);
+  const { config, client, clock, credentials } = context;
+  const record = new LocalRecord(context);
   context.configChanges.listen(() => void record.readSecrets(), context.signal);
   await record.readSecrets();
   const settings = () => addonSettings(config(), 'alerts');
@@ -55,13 +53,9 @@ export async function start(context: ComponentContext): Promise<RunningComponent
   void watchSelf(context, { notifier, record, settings, watchedAt: () => watchedAt });
   let leading: AbortSignal | null = null;
   return {
-    lead: (term, tracked) => {
+    lead: (term) => {
       leading = term.signal;
-      void watchSite(term, {
-        ...options,
-        client: clientOf(tracked),
-        readStatuses: () => readStatuses({ ...context, status }, 'alerts/status'),
-      });
+      void watchSite(term, options, () => readStatuses({ ...context, status }, 'alerts/status'));
     },
     details: () => (leading?.aborted === false ? [`${context.nodeName()} sends the alerts`] : []),
     pages: { alerts: async () => jsonAnswer(200, await status()) },
@@ -81,8 +75,8 @@ export async function start(context: ComponentContext): Promise<RunningComponent
   };
 }
 
-export async function cleanUp({ server }: NodeServices, { deleteData }: { readonly deleteData: boolean }) {
-  if (deleteData) await perform(clientOf(server), { kind: 'remove', ref: recordRef });
+export async function cleanUp({ client, deleteData }: CleanUpContext) {
+  if (deleteData) await perform(client, { kind: 'remove', ref: recordRef });
 }
 
 function undelivered(receiver: string, text: string) {
@@ -113,8 +107,4 @@ async function sendTest({ usable, faults }: Receivers, options: NotifierOptions)
       .map(({ kind, url }) => `${kind} at ${url.host}${kind === 'teams' ? teamsNote : ''}`),
     failures: [...faults, ...results.filter((failure) => failure !== null)],
   };
-}
-
-function clientOf(server: Server): ApiClient {
-  return componentClient(server, 'trivet-alerts/1');
 }

@@ -4,53 +4,42 @@ import { entryOf } from '../../base/problems/catalogue.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { repeat } from '../../base/repeat.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
-import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import { applyConfigMap } from '../../kubernetes/client/object-records.ts';
 import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
+import type { Term } from '../component.ts';
 import { isOfWorkload, type Workloads } from '../problems/application-problems.ts';
 import { followWorkloads } from '../problems/follow-workloads.ts';
 import type { Statuses } from '../problems/read-statuses.ts';
 import { withApplications } from '../problems/site-problems.ts';
 import { statusProblems } from '../problems/status-problems.ts';
 import { alertsRecord, parseAlerts } from './alert.ts';
-import { Notifier, type NotifierOptions, roundMilliseconds, type StoredAlerts } from './notifier.ts';
+import { Notifier, type NotifierOptions, roundMilliseconds } from './notifier.ts';
 import type { Observation } from './plan-alerts.ts';
-
-interface WatchOptions extends NotifierOptions {
-  readonly client: ApiClient;
-  readonly readStatuses: () => Promise<Statuses>;
-}
-
-export interface AlertsRecord extends StoredAlerts {
-  /** Full sentences about receivers that fail. */
-  readonly failures: readonly string[];
-  /** The kinds of these receivers, in the same order. */
-  readonly failing: readonly string[];
-}
 
 const metadata = { namespace: 'kube-system', name: 'trivet-alerts' };
 export const recordRef = refIn(resources.configMaps, metadata);
 
-export async function readRecord(client: ApiClient): Promise<AlertsRecord> {
+export async function readRecord(client: ApiClient) {
   const found = await client.find(recordRef);
   const failures = (found?.data?.failures ?? '').split('\n').filter(Boolean);
   return {
     alerts: parseAlerts(found?.data?.alerts ?? ''),
     sightings: found?.data?.sightings ?? '',
+    /** Full sentences about receivers that fail. */
     failures,
+    /** The kinds of these receivers, in the same order. */
     failing: (found?.data?.failing ?? '').split(' '),
   };
 }
 
-export async function watchSite(context: ControllerContext, options: WatchOptions): Promise<void> {
-  const { clock, signal, log } = context;
-  const { client } = options;
-  const workloads = followWorkloads(context);
+export async function watchSite(term: Term, options: NotifierOptions, readStatuses: () => Promise<Statuses>) {
+  const { client, signal } = term;
+  const workloads = followWorkloads(term);
   let notifier: Notifier | null = null;
   let written = '';
   const round = async (): Promise<void> => {
     notifier ??= new Notifier(options, await readRecord(client));
-    const statuses = await options.readStatuses();
+    const statuses = await readStatuses();
     // Only the leader of the datastore knows which machines are offline.
     if (signal.aborted || statuses.own.time === null) return;
     // Send before storing, so that a full disk can still be reported.
@@ -67,7 +56,7 @@ export async function watchSite(context: ControllerContext, options: WatchOption
   };
   const everyMilliseconds = () => roundMilliseconds(options.settings());
   const failure = 'the list of alerts is not available';
-  await repeat({ clock, log, signal, everyMilliseconds, failure }, round);
+  await repeat({ ...term, everyMilliseconds, failure }, round);
 }
 
 /**

@@ -1,5 +1,5 @@
 /** Carries out the rounds of one autoscaler, and keeps its history in memory. */
-import { type Clock, timeOf } from '../../base/clock.ts';
+import { timeOf } from '../../base/clock.ts';
 import type { Typed } from '../../kubernetes/api/objects/object-bytes.ts';
 import type { Scale } from '../../kubernetes/api/schemas/generated/types/api-autoscaling-v1.ts';
 import type {
@@ -14,9 +14,9 @@ import {
   parseLabelSelector,
 } from '../../kubernetes/api/selectors/label-selector.ts';
 import { ApiError } from '../../kubernetes/api/status.ts';
-import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import type { RecordEvent } from '../../kubernetes/client/machinery/record-events.ts';
 import { type ObjectRef, resources } from '../../kubernetes/client/object-ref.ts';
+import type { ComponentContext } from '../component.ts';
 import { autoscalers, type Condition, condition } from './autoscaler.ts';
 import { type History, withEntry } from './behavior.ts';
 import type { FindResource } from './find-resource.ts';
@@ -26,14 +26,11 @@ import { readMetric } from './read-metrics.ts';
 
 export type Autoscaler = Typed<HorizontalPodAutoscaler>;
 
-export interface ScalerOptions {
-  readonly client: ApiClient;
+export interface ScalerOptions extends Pick<ComponentContext, 'client' | 'clock' | 'signal'> {
   readonly findResource: FindResource;
   readonly record: RecordEvent;
   /** Returns the names of the other autoscalers that select some of these pods. */
   readonly rivalsOf: (autoscaler: Autoscaler, pods: readonly Pod[]) => readonly string[];
-  readonly clock: Clock;
-  readonly signal: AbortSignal;
 }
 
 interface Target {

@@ -6,7 +6,6 @@
 
 import { randomFraction } from '../../base/host/random.ts';
 import { openInformers } from '../../kubernetes/client/machinery/informers.ts';
-import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
 import { autoscalers } from './autoscaler.ts';
 
@@ -17,10 +16,9 @@ export async function start(context: ComponentContext): Promise<RunningComponent
   return { lead: runAutoscalers };
 }
 
-function untilAutoscalerExists({ server, clock, log, signal: stopping }: ComponentContext): Promise<unknown> {
+function untilAutoscalerExists({ client, clock, log, signal: stopping }: ComponentContext): Promise<unknown> {
   const found = new AbortController();
   const signal = AbortSignal.any([stopping, found.signal]);
-  const client = clientAs({ server }, masterUser);
   const informers = openInformers({ client, clock, random: randomFraction, log, signal });
   informers.of(autoscalers, { metadataOnly: true }).listen(() => found.abort());
   return new Promise((resolve) => signal.addEventListener('abort', resolve));

@@ -1,7 +1,6 @@
 /** Reads and marks claims, and stops their pods. */
 
 import { AdminRefusal } from '../../admin/server.ts';
-import type { Clock } from '../../base/clock.ts';
 import { pause } from '../../base/clock.ts';
 import type { ApiObject, ClaimObject, PodObject, Typed } from '../../kubernetes/api/objects/object-bytes.ts';
 import type { Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
@@ -14,12 +13,10 @@ import {
   replacementAnnotation,
   replacementIdOf,
 } from '../../kubernetes/controllers/volumes/restore-marks.ts';
+import type { ComponentContext } from '../component.ts';
 import { hasController, uses } from './volumes/plan-volumes.ts';
 
-interface ClaimContext {
-  readonly client: ApiClient;
-  readonly clock: Clock;
-}
+type ClaimContext = Pick<ComponentContext, 'client' | 'clock'>;
 
 export function claimRefOf({
   namespace = '',
@@ -41,17 +38,6 @@ export async function findVolumeOf(client: ApiClient, claim: ClaimObject): Promi
   return volume !== null && isVolumeOf(claim, volume) ? volume : null;
 }
 
-/** Null removes an annotation. With `seen`, it fails if the object has changed since. */
-export async function annotate(
-  client: ApiClient,
-  ref: ObjectRef,
-  annotations: Readonly<Record<string, string | null>>,
-  seen?: ApiObject,
-): Promise<void> {
-  const metadata = { annotations, ...(seen && { resourceVersion: seen.metadata.resourceVersion }) };
-  await client.patch(ref, { kind: 'merge', body: { metadata } });
-}
-
 export async function setPolicy(
   client: ApiClient,
   volume: ObjectRef,
@@ -71,9 +57,8 @@ export async function placedUsersOf(site: ClaimContext, claim: ClaimObject): Pro
 
 /** Resolves when the pods are gone. Mark their claim first, so that their replacements wait. */
 export async function stopPods(
-  { client, clock }: ClaimContext,
+  { client, clock, signal }: ComponentContext,
   pods: readonly PodObject[],
-  signal: AbortSignal,
 ): Promise<void> {
   for (const pod of pods) await perform(client, removalOf(resources.pods, pod));
   for (const { metadata } of pods)

@@ -2,17 +2,17 @@
 
 import { askHelper } from '../../base/helper.ts';
 import type { Input } from '../../base/repeat.ts';
-import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
 import type { TrashContext } from '../../kubernetes/node/volumes/trash.ts';
-import type { ComponentContext } from '../component.ts';
+import type { ComponentContext, Term } from '../component.ts';
 import { backupCalls } from './calls.ts';
 import { backupPaths } from './paths.ts';
 import type { Machine } from './restic/session.ts';
 
-export interface BackupContext extends ComponentContext, Pick<Machine, 'filesAt'> {
-  readonly client: ApiClient;
-}
+export type BackupContext = ComponentContext & Pick<Machine, 'filesAt'>;
+
+/** Its signal aborts when this node no longer leads. */
+export type LeaderContext = BackupContext & Pick<Term, 'informers'>;
 
 export const fieldManager = 'trivet-backup';
 
@@ -43,17 +43,7 @@ export function requireQuorum({ serving }: BackupContext): void {
   if (serving.obstacle !== null) throw new Error('This node reaches no quorum: see "trivet status".');
 }
 
-/** Returns a function that runs its jobs one after the other. */
 /** The options of a loop that rests until a claim changes. */
 export function followingClaims(claims: Input) {
   return { watches: [claims], minPauseMilliseconds: 1_000, everyMilliseconds: 30_000 };
-}
-
-export function oneAtATime() {
-  let last: Promise<unknown> = Promise.resolve();
-  return <Result>(job: () => Promise<Result>): Promise<Result> => {
-    const result = last.then(job);
-    last = result.catch(() => {});
-    return result;
-  };
 }

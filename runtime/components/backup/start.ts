@@ -10,6 +10,7 @@ import { listedProblems } from '../../base/problems/sentences.ts';
 import { repeat } from '../../base/repeat.ts';
 import { repositorySchema } from '../../cluster/backup/repository.ts';
 import { addonSettings } from '../../config/addons/list.ts';
+import { Semaphore } from '../../kubernetes/node/pods/semaphore.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
 import type { ReleaseSnapshots } from '../release-snapshots.ts';
 import { backupCalls } from './calls.ts';
@@ -36,7 +37,7 @@ import { describeOrder, readOrders } from './restore/orders.ts';
 import { reachRepository, readClaimFacts } from './restore/plan-facts.ts';
 import { restoreClaim, restoreFromRepository } from './restore/restore-claim.ts';
 import { Restores } from './restore/run-restores.ts';
-import { type BackupContext, oneAtATime, siteOf } from './site.ts';
+import { type BackupContext, siteOf } from './site.ts';
 import { releaseSnapshotsOf } from './snapshots/release-snapshots.ts';
 import { revertCommand } from './snapshots/revert-claims.ts';
 import { Clones } from './snapshots/run-clones.ts';
@@ -57,21 +58,20 @@ const maxSecondsWithoutQuorum = 10;
 export function start(context: ComponentContext): RunningComponent & ReleaseSnapshots {
   const site = siteOf(context);
   const relays = new Relays();
-  const inTurn = oneAtATime();
-  const beginInTurn = oneAtATime();
+  const inTurn = new Semaphore(1);
+  const beginInTurn = new Semaphore(1);
   const asJob =
-    <Job, Result>(
-      work: (site: BackupContext, job: Job, signal: AbortSignal) => Promise<Result>,
-      queue = inTurn,
-    ) =>
+    <Job, Result>(work: (site: BackupContext, job: Job) => Promise<Result>, queue = inTurn) =>
     (job: Job, caller: AbortSignal) =>
-      queue(() => withQuorum(site, caller, (signal) => work(site, job, signal)));
+      queue.take(() => withQuorum(site, caller, (limited) => work(limited, job)));
   let restores: Restores | null = null;
   let clones: Clones | null = null;
   let imageWarnings: readonly string[] = [];
-  inTurn(() => finishEarlierJob(site)).catch((error: unknown) =>
-    site.log.warn({ error: messageOf(error) }, 'the remains of an earlier backup could not be removed'),
-  );
+  inTurn
+    .take(() => finishEarlierJob(site))
+    .catch((error: unknown) =>
+      site.log.warn({ error: messageOf(error) }, 'the remains of an earlier backup could not be removed'),
+    );
   void sweepUploads(site);
   const failure = 'the unfinished snapshots could not be checked';
   void repeat({ ...site, everyMilliseconds: roomMilliseconds, failure }, async () => {
@@ -81,12 +81,13 @@ export function start(context: ComponentContext): RunningComponent & ReleaseSnap
   return {
     ...releaseSnapshotsOf(site),
     lead: (term) => {
-      restores = new Restores(site, term);
+      const leader = { ...site, informers: term.informers, signal: term.signal };
+      restores = new Restores(leader);
       void restores.run();
-      void runReplacements(site, term);
-      clones = new Clones(site, term);
+      void runReplacements(leader);
+      clones = new Clones(leader);
       void clones.run();
-      void restoreImages(site, term.signal, (warnings) => {
+      void restoreImages(leader, (warnings) => {
         imageWarnings = warnings;
       });
     },
@@ -98,11 +99,11 @@ export function start(context: ComponentContext): RunningComponent & ReleaseSnap
       // A release must not wait behind a backup. Its copy needs neither the container nor the freezer.
       'replace.read': (job, caller) =>
         (job.replacement.isHandover ? asJob(copyDirectly, beginInTurn) : asJob(copySources))(job, caller),
-      'handover.finish': asJob(finishCopy, oneAtATime()),
+      'handover.finish': asJob(finishCopy, new Semaphore(1)),
       'handover.fingerprint': (claim, caller) =>
-        withQuorum(site, caller, (signal) => readFingerprint(site, claim, signal)),
+        withQuorum(site, caller, (limited) => readFingerprint(limited, claim)),
       'handover.askDatabase': (asked, caller) =>
-        withQuorum(site, caller, (signal) => askDatabase(site, asked, signal)),
+        withQuorum(site, caller, (limited) => askDatabase(limited, asked)),
       'replace.fill': asJob(fillNewVolume),
       'backup.files': ({ root, request }) =>
         root.startsWith('relay/') ? relays.ask(root, request) : answerLocally(site.config(), root, request),
@@ -163,7 +164,7 @@ function methodsOf(site: BackupContext, relays: Relays): Served {
 async function withQuorum<Result>(
   site: BackupContext,
   caller: AbortSignal,
-  job: (signal: AbortSignal) => Promise<Result>,
+  job: (limited: BackupContext) => Promise<Result>,
 ): Promise<Result> {
   const lost = new AbortController();
   let seconds = 0;
@@ -173,7 +174,7 @@ async function withQuorum<Result>(
   }, 1_000);
   const signal = AbortSignal.any([caller, site.signal, lost.signal]);
   signal.throwIfAborted();
-  return await job(signal);
+  return await job({ ...site, signal });
 }
 
 /** Cleans up after an agent that has ended during a job. */
@@ -192,10 +193,10 @@ async function finishEarlierJob({ config, use, clock, log, signal }: BackupConte
 }
 
 async function sweepUploads(site: BackupContext): Promise<void> {
-  const { config, client, clock, log, signal } = site;
+  const { config, client } = site;
   const readUsed = async () => (await readNeededSources(client)).roots;
   const failure = 'uploaded backups could not be removed yet';
-  await repeat({ clock, log, signal, everyMilliseconds: sweepMilliseconds, failure }, async () => {
+  await repeat({ ...site, everyMilliseconds: sweepMilliseconds, failure }, async () => {
     removeIndexes(site);
     await Promise.all([
       removeUploads(config(), readUsed),

@@ -1,22 +1,18 @@
 /** Provides the CA of the site, and stores certificates in their Secrets. */
-import type { Clock } from '../../base/clock.ts';
 import type { JobThread } from '../../base/threads/job-thread.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import type { RecordEvent } from '../../kubernetes/client/machinery/record-events.ts';
 import { refIn, resources, splitKey } from '../../kubernetes/client/object-ref.ts';
+import type { ComponentContext } from '../component.ts';
 import { authorityName, authorityRef } from './own-objects.ts';
 import type * as signing from './signing.ts';
 import { filledSecret, type KeyPair, readSecret, tlsType } from './tls-secret.ts';
 import type { WantedSecret } from './wanted-secrets.ts';
 
-export interface IssuerContext {
-  readonly client: ApiClient;
+export interface IssuerContext extends Pick<ComponentContext, 'client' | 'clock' | 'signal'> {
   readonly thread: Pick<JobThread<typeof signing>, 'run'>;
   readonly clusterName: string;
   readonly tell: RecordEvent;
-  readonly clock: Clock;
-  readonly signal: AbortSignal;
 }
 
 /** Returns the Secret of the site's CA. A damaged one is never replaced, because devices trust it. */

@@ -8,6 +8,7 @@ import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { applyConfigMap } from '../../kubernetes/client/object-records.ts';
 import { type ObjectRef, refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import { perform, removalOf } from '../../kubernetes/client/writes.ts';
+import { provideSecret } from '../own-secret.ts';
 import { challengesName } from './names.ts';
 import { onlyRecords } from './orders/record.ts';
 import { readSecret, tlsType } from './tls-secret.ts';
@@ -39,10 +40,10 @@ export async function accountKey(client: ApiClient): Promise<KeyObject> {
   const encoding = { format: 'der', type: 'pkcs8' } as const;
   const make = () =>
     generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export(encoding).toString('base64');
-  const metadata = { namespace, name: accountRef.name, labels };
-  const secret =
-    (await client.find(accountRef)) ??
-    (await client.create(accountRef, { apiVersion: 'v1', kind: 'Secret', metadata, data: { key: make() } }));
+  const secret = await provideSecret(client, accountRef, () => ({
+    metadata: { labels },
+    data: { key: make() },
+  }));
   try {
     return createPrivateKey({ ...encoding, key: Buffer.from(secret.data?.key ?? '', 'base64') });
   } catch {

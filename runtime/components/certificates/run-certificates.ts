@@ -1,9 +1,9 @@
 /** Follows Ingresses, Gateways and TLS Secrets on the leading node, and keeps their certificates valid. */
 
-import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import { runController } from '../../kubernetes/client/machinery/controller.ts';
 import { eventRecorder } from '../../kubernetes/client/machinery/record-events.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
+import type { Term } from '../component.ts';
 import { ingressResources, isOwnGateway, isOwnIngress } from '../ingress-api/classes.ts';
 import { gatewayResources } from '../ingress-api/gateway-api.ts';
 import { CertificateKeeper, type KeeperOptions } from './certificate-keeper.ts';
@@ -14,7 +14,7 @@ import { wantedSecrets } from './wanted-secrets.ts';
 export interface CertificatesOptions
   extends Pick<
     KeeperOptions,
-    'client' | 'thread' | 'clusterName' | 'settings' | 'isClockSet' | 'machineNames' | 'listIngresses'
+    'thread' | 'clusterName' | 'settings' | 'isClockSet' | 'machineNames' | 'listIngresses'
   > {
   readonly isTimeAgreed: () => boolean;
   readonly ownHosts: () => readonly string[];
@@ -25,8 +25,8 @@ const everyMilliseconds = 10_000;
 const key = 'all';
 
 /** Runs until `context.signal` aborts. Returns a function that starts a check at once. */
-export function runCertificates(context: ControllerContext, options: CertificatesOptions): () => void {
-  const { informers, clock, log, signal } = context;
+export function runCertificates(context: Term, options: CertificatesOptions): () => void {
+  const { informers } = context;
   const secrets = informers.of(resources.secrets, onlyTls);
   const records = informers.of(resources.secrets, onlyRecords);
   const ingresses = informers.of(ingressResources.ingresses);
@@ -45,8 +45,8 @@ export function runCertificates(context: ControllerContext, options: Certificate
     followsGateways = true;
     return all.lister.all().filter((gateway) => isOwnGateway(gateway, ofGateways.lister.all()));
   };
-  const tell = eventRecorder({ client: options.client, component: 'trivet-certificates', clock, log });
-  const keeper = new CertificateKeeper({ ...options, secrets, records, tell, wake, clock, signal });
+  const tell = eventRecorder({ ...context, component: 'trivet-certificates' });
+  const keeper = new CertificateKeeper({ ...context, ...options, secrets, records, tell, wake });
   const queue = runController(
     {
       name: 'site-certificates',

@@ -9,10 +9,10 @@ import { addonSettings } from '../../config/addons/list.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import type { Informer } from '../../kubernetes/client/machinery/informer.ts';
 import { keyOf, resources } from '../../kubernetes/client/object-ref.ts';
-import type { ComponentContext, NodeServices, RunningComponent, Server } from '../component.ts';
+import type { CleanUpContext, ComponentContext, RunningComponent } from '../component.ts';
 import { standardPorts } from '../ingress/declaration.ts';
 import { servingAddresses } from '../ingress-api/serving-nodes.ts';
-import { componentClient } from '../runner/rights.ts';
+import { Latest } from '../runner/latest.ts';
 import { isClockSet } from './clock-is-set.ts';
 import { expiryMetric } from './expiry-metric.ts';
 import { machineNamesOf, ownHostsOf } from './machine-names.ts';
@@ -29,7 +29,7 @@ const onlyDefaults = 'only for Ingresses that name no Secret; for all: trivet en
 export function start({
   config,
   configChanges,
-  server,
+  client,
   members,
   startThread,
 }: ComponentContext): RunningComponent {
@@ -39,13 +39,12 @@ export function start({
     start: () => startThread('siteCertificates'),
     restMilliseconds: 10_000,
   });
-  let secrets: Informer | null = null;
+  const terms = new Latest<{ readonly signal: AbortSignal; readonly secrets: Informer }>();
   return {
-    lead: (context, tracked) => {
-      secrets = context.informers.of(resources.secrets, onlyTls);
+    lead: (context) => {
+      terms.set({ signal: context.signal, secrets: context.informers.of(resources.secrets, onlyTls) });
       const nodes = context.informers.of(resources.nodes);
       const wake = runCertificates(context, {
-        client: clientOf(tracked),
         thread,
         settings,
         clusterName: config().cluster.name,
@@ -55,29 +54,23 @@ export function start({
         ownHosts: () => ownHostsOf(config(), nodes.lister.all()),
         isClockSet: () => isClockSet(members.nowMilliseconds()),
         listIngresses: async () => {
-          const { items } = await clientOf(tracked).list({ ...resources.nodes, namespace: '' });
+          const { items } = await context.client.list({ ...resources.nodes, namespace: '' });
           return servingAddresses(items).map((host) => ({ host, port: standardPorts.http }));
         },
       });
       configChanges.listen(wake, context.signal);
-      context.signal.addEventListener('abort', () => {
-        secrets = null;
-      });
     },
-    metrics: { node: async () => [expiryMetric(secrets?.lister.all() ?? [])] },
+    metrics: { node: async () => [expiryMetric(terms.value?.secrets.lister.all() ?? [])] },
     details: () => (settings().enabled ? [] : [onlyDefaults]),
     clusterProblems: async () =>
-      listedProblems('CertificateFault', 'Addon certificates', await readProblems(clientOf(server))),
-    methods: methods.serve({ 'certificates.ca': () => exportAuthority(clientOf(server)) }),
+      listedProblems('CertificateFault', 'Addon certificates', await readProblems(client)),
+    methods: methods.serve({ 'certificates.ca': () => exportAuthority(client) }),
     stop: () => thread.close(),
   };
 }
 
-export function cleanUp(
-  { server }: NodeServices,
-  { deleteData }: { readonly deleteData: boolean },
-): Promise<void> {
-  return removeOwnObjects(clientOf(server), deleteData);
+export function cleanUp({ client, deleteData }: CleanUpContext): Promise<void> {
+  return removeOwnObjects(client, deleteData);
 }
 
 export async function exportAuthority(client: ApiClient): Promise<{ certificate: string }> {
@@ -93,8 +86,4 @@ export async function exportAuthority(client: ApiClient): Promise<{ certificate:
     'unavailable',
     'The site has no CA yet: try again in a few seconds, or see trivet addons.',
   );
-}
-
-function clientOf(server: Server): ApiClient {
-  return componentClient(server, 'trivet-certificates/1');
 }

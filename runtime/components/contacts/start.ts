@@ -2,11 +2,10 @@
 import { timeOf } from '../../base/clock.ts';
 import { askHelper } from '../../base/helper.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
-import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
 import { contactCalls, recordingMilliseconds } from './calls.ts';
 
-export function start({ config, server, clock, nodeName }: ComponentContext): RunningComponent {
+export function start({ config, client, clock, nodeName }: ComponentContext): RunningComponent {
   const rules = () => import('./contact-rules.ts');
   const nft = async (input: string): Promise<string> =>
     (await askHelper({ operation: 'nft', input }, config().containers.helper)).text ?? '';
@@ -17,7 +16,6 @@ export function start({ config, server, clock, nodeName }: ComponentContext): Ru
   const begin = async () => {
     await nft((await rules()).contactRules);
     since = timeOf(clock.wallNow());
-    const client = clientAs({ server, userAgent: 'trivet-contacts/1' }, masterUser);
     const fieldSelector = `spec.nodeName=${nodeName()}`;
     const { items } = await client.list({
       ...resources.pods,

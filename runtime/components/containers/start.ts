@@ -11,7 +11,6 @@ import { floatingAddresses } from '../../config/addons/address-pool.ts';
 import { type Destination, readDestinations } from '../../config/blocked-destinations.ts';
 import type { LiveConfig } from '../../config/live-config.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
-import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
 import { type NodeObservation, quantitiesOf } from '../../kubernetes/controllers/nodes/node-object.ts';
 import { readMaxProcesses } from '../../kubernetes/node/container/process-limits.ts';
 import { CopyFiles } from '../../kubernetes/node/local-copy/copy-files.ts';
@@ -19,7 +18,7 @@ import type { NodeOptions, ObservedNode, RunningNode } from '../../kubernetes/no
 import { diskWarnings, requestDisks, requestQuotas } from '../../machine/disks/request-disks.ts';
 import { requestFirewallUpdate } from '../../machine/install/firewall/firewall-files.ts';
 import { installPaths } from '../../machine/install/paths.ts';
-import type { ComponentContext, RunningComponent } from '../component.ts';
+import type { ComponentContext, NodeServices, RunningComponent } from '../component.ts';
 import type { FollowedMembers } from '../nodes/members.ts';
 import { unfitWarnings } from './unfit-nodes.ts';
 import { whyNoContainers } from './why-no-containers.ts';
@@ -48,7 +47,7 @@ export async function start(context: ComponentContext): Promise<Containers> {
   const why = whyNoContainers(config());
   if (why !== null) {
     log.info(`this node runs no containers: ${why}`);
-    copyFilesOf(context)
+    copyFilesOf(context, 'local-copy')
       .erase()
       .catch((error: unknown) => log.warn({ error: messageOf(error) }, 'the local copy could not be erased'));
     return { node: null, problem: () => why, clusterProblems: () => readProblems(context) };
@@ -79,22 +78,17 @@ export async function start(context: ComponentContext): Promise<Containers> {
   };
 }
 
-async function readProblems({ server }: ComponentContext): Promise<readonly Problem[]> {
-  const client = clientAs({ server, userAgent: 'trivet-containers/1' }, masterUser);
+async function readProblems({ client }: ComponentContext): Promise<readonly Problem[]> {
   return unfitWarnings((await client.list({ ...resources.nodes, namespace: '' })).items).map((text) =>
     problemOf('NoNodeForContainers', 'Cluster', text),
   );
 }
 
 function nodeOptionsOf(context: ComponentContext): NodeOptions {
-  const { config, server, tokenKeyIds, serving, members, ranges, clock, log } = context;
+  const { config, members } = context;
   const { containers, dataDirectory } = config();
   return {
-    server,
-    tokenKeyIds,
-    serving,
-    members,
-    ranges,
+    ...context,
     onChange: context.reportNode,
     onBlocked: requestFirewallUpdate,
     observe: () => nodeOf(context.observeNode()),
@@ -105,7 +99,7 @@ function nodeOptionsOf(context: ComponentContext): NodeOptions {
     proxyHealthAddress: config().node.proxyHealthAddress ?? '127.0.0.1',
     managementPorts: [config().api.port, config().peers.port],
     localCopy: {
-      files: copyFilesOf(context),
+      files: copyFilesOf(context, 'local-copy'),
       isWanted: () => isCopyWanted(config().localCopy, members.ownRole()),
     },
     allowedSysctls: config().node.allowedSysctls ?? [],
@@ -119,8 +113,6 @@ function nodeOptionsOf(context: ComponentContext): NodeOptions {
       maxProcesses: readMaxProcesses(os.totalmem()),
       hasUnifiedGroups: existsSync('/sys/fs/cgroup/cgroup.controllers'),
     },
-    clock,
-    log,
   };
 }
 
@@ -130,9 +122,10 @@ function blockedOf({ blockedForPods, peers, cluster, addons }: LiveConfig): read
   return all.map((one) => (one.hosts === 'nodes' ? { ...one, floating } : one));
 }
 
-function copyFilesOf({ config, credentials }: ComponentContext): CopyFiles {
+/** Returns the encrypted files in this folder of the data directory. */
+export function copyFilesOf({ config, credentials }: NodeServices, folder: string): CopyFiles {
   const { clusterId, privateKey } = credentials();
-  return new CopyFiles(path.join(config().dataDirectory, 'local-copy'), `${clusterId} ${privateKey}`);
+  return new CopyFiles(path.join(config().dataDirectory, folder), `${clusterId} ${privateKey}`);
 }
 
 /** Returns null if the answer depends on a role that is unknown now. */

@@ -8,7 +8,6 @@ import { openAddonPort } from '../addons/https/open-port.ts';
 import type { AddonPort } from '../addons/https/port.ts';
 import { exportAuthority } from '../certificates/start.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
-import { componentClient } from '../runner/rights.ts';
 import { readBindings, readPublishedAddress } from '../site-copy/stored-objects.ts';
 import { linkUser } from './link-user.ts';
 import { methods } from './methods.ts';
@@ -35,10 +34,9 @@ const linkSeconds = 300;
 const starting = 'The dashboard waits for its certificate: try again in a few seconds.';
 
 export function start(context: ComponentContext): Dashboard {
-  const { config, store, clock } = context;
-  const client = componentClient(context.server, 'trivet-dashboard/1');
+  const { config, store, client, clock } = context;
   const load = new LoadHistory(() => readMachineLoad(config().dataDirectory), context);
-  const observer = new Observer(context, client, load);
+  const observer = new Observer(context, load);
   const links = new Tokens(clock);
   const handle = serveDashboard({
     links,
@@ -49,7 +47,7 @@ export function start(context: ComponentContext): Dashboard {
     readFiles: async () => (await import('./page-files.ts')).files,
     log: context.log,
   });
-  const { port, problems, stop } = openAddonPort('dashboard', context, client, handle);
+  const { port, problems, stop } = openAddonPort('dashboard', context, handle);
   const issue = (grant: Grant) => issueLinks(context, port, links, grant);
   return {
     issue,

@@ -1,25 +1,21 @@
 /** Lets pods follow their devices to another machine, reports missing ones, and lists what is plugged in. */
 import { repeat } from '../../base/repeat.ts';
 import { deviceLabel, deviceNamespace, readDeviceObject } from '../../config/devices-schema.ts';
-import type { ApiClient } from '../../kubernetes/client/api-client.ts';
-import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
-import { resources } from '../../kubernetes/client/object-ref.ts';
+import { keyOf, resources } from '../../kubernetes/client/object-ref.ts';
 import { perform, removalOf } from '../../kubernetes/client/writes.ts';
-import type { ComponentContext, RunningComponent } from '../component.ts';
-import { componentClient } from '../runner/rights.ts';
+import type { ComponentContext, RunningComponent, Term } from '../component.ts';
 import { deviceCalls } from './calls.ts';
 import { methods } from './methods.ts';
 import { deviceProblems, findStranded, findUnplaced, hasUnevenDevices, mayFollow } from './plan-moves.ts';
 
-const userAgent = 'trivet-devices/1';
 const roundMilliseconds = 5_000;
 
 export function start(context: ComponentContext): RunningComponent {
-  const client = componentClient(context.server, userAgent);
+  const { client } = context;
   const definitions = () => context.runningNode()?.deviceDefinitions() ?? new Map();
   const listing = () => import('./list-devices.ts');
   return {
-    lead: (term, server) => followDevices(term, componentClient(server, userAgent)),
+    lead: followDevices,
     calls: deviceCalls.serve({ 'devices.list': async () => (await listing()).listOwn(definitions()) }),
     methods: methods.serve({
       'devices.list': async () => (await listing()).listSite(context, definitions()),
@@ -44,7 +40,7 @@ export function start(context: ComponentContext): RunningComponent {
 }
 
 /** A pod moves at its second round without the device, so that plugging it in again moves nothing. */
-function followDevices({ informers, clock, log, signal }: ControllerContext, client: ApiClient): void {
+function followDevices({ informers, client, clock, log, signal }: Term): void {
   const machines = informers.of(resources.nodes);
   let earlier = new Set<string | undefined>();
   const round = async (): Promise<void> => {
@@ -65,10 +61,7 @@ function followDevices({ informers, clock, log, signal }: ControllerContext, cli
     for (const { pod, device, holder } of due.filter((one) =>
       mayFollow(one, { nodes, volumeOf, ownerOf: () => null }),
     )) {
-      log.info(
-        { pod: `${pod.metadata.namespace}/${pod.metadata.name}`, device, node: holder },
-        'a pod follows its device',
-      );
+      log.info({ pod: keyOf(pod), device, node: holder }, 'a pod follows its device');
       // A disruption budget must not keep a pod that cannot work.
       await perform(client, removalOf(resources.pods, pod));
     }

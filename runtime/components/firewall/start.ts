@@ -20,14 +20,8 @@ export const rights = (): AddonRights => ({});
 /** Nothing announces the cluster's choice of a range. */
 const everyMilliseconds = 2_000;
 
-export async function start({
-  config,
-  ranges,
-  use,
-  clock,
-  log,
-  signal,
-}: ComponentContext): Promise<RunningComponent> {
+export async function start(context: ComponentContext): Promise<RunningComponent> {
+  const { config, ranges, use } = context;
   const hasContainers = (await use('containers')).node !== null;
   const update = (): void => {
     const podRange = hasContainers ? ranges().pods : null;
@@ -36,7 +30,7 @@ export async function start({
     if (saveNeeds({ tcpPorts: portsOf(config()), hasContainers, podRange })) requestFirewallUpdate();
   };
   const failure = 'the needs for the firewall cannot be saved';
-  void repeat({ clock, log, signal, everyMilliseconds, failure }, update);
+  void repeat({ ...context, everyMilliseconds, failure }, update);
   return {
     problems: () => {
       const reason = readTextIfPresent(firewallFiles.failure);

@@ -2,20 +2,19 @@
  * Finds the site's key: in its Secret, or else in this machine's configuration. Keeps a copy on disk, so that
  * the machine can report after a restart without a quorum. A newer key goes into both places.
  */
-import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { readTextIfPresent, wipeFile } from '../../base/files/durable.ts';
 import { existsSync } from '../../base/host/files.ts';
 import { within } from '../../base/within.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import { siteKeyFile } from '../../config/member-file.ts';
-import type { ApiClient } from '../../kubernetes/client/api-client.ts';
-import { CopyFiles } from '../../kubernetes/node/local-copy/copy-files.ts';
 import { FleetError } from '../../machine/updates/source/fleet-error.ts';
 import { Bucket, contentOf } from '../bucket/bucket.ts';
 import { Pace } from '../bucket/pace.ts';
 import { replaceFile } from '../bucket/replace-file.ts';
 import type { ComponentContext } from '../component.ts';
+import { copyFilesOf } from '../containers/start.ts';
+import { secretText } from '../own-secret.ts';
 import { handoverSchema, type KeyState } from './format/handover.ts';
 import { idOf, type ReaderKey } from './format/keys.ts';
 import { maxFileBytes, pathOf } from './format/layout.ts';
@@ -35,8 +34,7 @@ export class SiteIdentity {
   /** Null without a valid key. */
   site: SiteAccess | null = null;
   readonly #context: ComponentContext;
-  readonly #client: ApiClient;
-  readonly #files: CopyFiles;
+  readonly #files;
   readonly #polls: Pace;
   readonly #trials: Pace;
   #machineKey: ReaderKey | null = null;
@@ -46,12 +44,9 @@ export class SiteIdentity {
   #readers: readonly string[] | null;
   #saving = Promise.resolve();
 
-  constructor(context: ComponentContext, client: ApiClient) {
-    const { clusterId, privateKey } = context.credentials();
-    const { dataDirectory } = context.config();
+  constructor(context: ComponentContext) {
     this.#context = context;
-    this.#client = client;
-    this.#files = new CopyFiles(path.join(dataDirectory, 'fleet'), `${clusterId} ${privateKey}`);
+    this.#files = copyFilesOf(context, 'fleet');
     const intervalSeconds = () => addonSettings(context.config(), 'fleet').intervalSeconds;
     this.#polls = new Pace(context.clock, intervalSeconds);
     this.#trials = new Pace(context.clock, intervalSeconds);
@@ -150,10 +145,8 @@ export class SiteIdentity {
   }
 
   async #read(): Promise<void> {
-    const secret = await this.#client.find(keyRef);
-    const stored = Buffer.from(secret?.data?.siteKey ?? '', 'base64')
-      .toString()
-      .trim();
+    const secret = await this.#context.client.find(keyRef);
+    const stored = secretText(secret, 'siteKey').trim();
     const [text, own] = [secret === null ? this.#ownKey() : stored, this.site?.key ?? null];
     // A damaged or deleted Secret must not erase a rotated key, because no operator has a copy of it.
     const rotated = own?.handover ? own : null;
@@ -163,16 +156,17 @@ export class SiteIdentity {
     const file = siteKeyFile(this.#context.config().dataDirectory);
     if (secret !== null && this.site !== null && existsSync(file)) wipeFile(file);
     // The Secret gives the key to machines that join later without a bundle.
-    if (secret === null && this.site !== null) await this.#client.create(keyRef, keySecretOf(this.site.key));
+    if (secret === null && this.site !== null)
+      await this.#context.client.create(keyRef, keySecretOf(this.site.key));
     if (secret !== null && this.site !== null && this.#text !== stored) {
       // After a conflict with another machine, the next call merges again.
       const metadata = { resourceVersion: secret.metadata.resourceVersion };
-      await this.#client.patch(keyRef, {
+      await this.#context.client.patch(keyRef, {
         kind: 'merge',
         body: { metadata, data: { siteKey: btoa(this.#text) } },
       });
     }
-    this.#readers = (await readAccepted(this.#client, this.site?.key ?? null))?.readers ?? null;
+    this.#readers = (await readAccepted(this.#context.client, this.site?.key ?? null))?.readers ?? null;
   }
 
   #ownKey(): string {

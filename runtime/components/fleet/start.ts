@@ -14,12 +14,9 @@ import { headed, problemOf } from '../../base/problems/problem.ts';
 import { repeat } from '../../base/repeat.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import { jsonAnswer } from '../../kubernetes/apiserver/http/plain-answers.ts';
-import type { ApiClient } from '../../kubernetes/client/api-client.ts';
-import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
-import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
 import { perform } from '../../kubernetes/client/writes.ts';
 import { Economy } from '../bucket/economy.ts';
-import type { ComponentContext, NodeServices, RunningComponent, Server } from '../component.ts';
+import type { CleanUpContext, ComponentContext, RunningComponent, Term } from '../component.ts';
 import { fleetInventory, inventoryRef } from '../manifests/apply/inventory.ts';
 import { readListProblems } from '../manifests/read/source-status.ts';
 import { removeTrial } from '../manifests/state/stored-trial.ts';
@@ -45,14 +42,17 @@ const quickSeconds = { requests: 2, reports: 4 };
 /** A node without a quorum waits this number of rounds, so that an election or a start is not reported. */
 const patientRounds = 3;
 
+/** The inventory's name becomes the field manager of the applied objects. */
+export const userAgent = `${fleetInventory}/1`;
+
 export async function start(context: ComponentContext): Promise<RunningComponent> {
-  const client = clientOf(context.server);
-  const identity = new SiteIdentity(context, client);
+  const { client } = context;
+  const identity = new SiteIdentity(context);
   await identity.refresh();
   const sites = openTrialSites(context);
   const node = new FleetNode(context, identity);
   return {
-    lead: (term, tracked) => node.lead(term, clientOf(tracked), sites.of(term)),
+    lead: (term) => node.lead(term, sites.of(term)),
     pages: { fleet: async () => jsonAnswer(200, await node.status()) },
     calls: node.calls(),
     waitsFor: () => identity.waitsFor(),
@@ -68,10 +68,10 @@ export async function start(context: ComponentContext): Promise<RunningComponent
   };
 }
 
-export async function cleanUp({ server }: NodeServices, { deleteData }: { readonly deleteData: boolean }) {
-  if (deleteData) await removeTrial(clientOf(server), fleetInventory);
+export async function cleanUp({ client, deleteData }: CleanUpContext) {
+  if (deleteData) await removeTrial(client, fleetInventory);
   for (const ref of deleteData ? [keyRef, acceptedRef, recordRef, inventoryRef(fleetInventory)] : [])
-    await perform(clientOf(server), { kind: 'remove', ref });
+    await perform(client, { kind: 'remove', ref });
 }
 
 class FleetNode {
@@ -87,7 +87,7 @@ class FleetNode {
   #roundsAlone = 0;
 
   constructor(context: ComponentContext, identity: SiteIdentity) {
-    const { clock, log, signal } = context;
+    const { clock, signal } = context;
     const { dataDirectory, admin } = context.config();
     const { clusterId, nodeId: machineId } = context.credentials();
     const file = path.join(dataDirectory, 'fleet-request.json');
@@ -95,15 +95,12 @@ class FleetNode {
     this.#identity = identity;
     this.#reporter = new Reporter(clock, this.#intervalSeconds);
     this.#requests = new RequestRunner({
+      ...context,
       file,
       socket: admin.socket,
       bootId: readBootId(),
       clusterId,
       machineId,
-      clock,
-      log,
-      signal,
-      server: context.server,
       hasQuorum: () => context.serving.obstacle === null,
     });
     this.#polls = new RequestPoller(context, this.#requests, this.#intervalSeconds);
@@ -117,14 +114,13 @@ class FleetNode {
     this.#repeatAsSite(signal, (site) => this.#reportAlone(site));
   }
 
-  lead(term: ControllerContext, client: ApiClient, trialSite: TrialSite): void {
-    const { signal } = term;
+  lead(term: Term, trialSite: TrialSite): void {
+    const { client, signal } = term;
     const { socket } = this.#context.config().admin;
     const openSite = async () => (await this.#context.use('images')).site;
-    this.images = new ImageKeeper(term, { client, openSite, intervalSeconds: this.#intervalSeconds });
+    this.images = new ImageKeeper(term, { openSite, intervalSeconds: this.#intervalSeconds });
     const follower = new ConfigurationFollower(term, {
       images: this.images,
-      client,
       socket,
       site: trialSite,
       ready: awaitOffers(this.#context, term),
@@ -143,8 +139,7 @@ class FleetNode {
         );
         const workloads = readWorkloads();
         // Only the leader of the datastore knows which machines are offline. Before the workloads are listed,
-        // a
-        // broken site would look healthy.
+        // a broken site would look healthy.
         if (statuses.own.time === null || workloads === null) return;
         const state = await observeCluster(
           client,
@@ -230,9 +225,4 @@ class FleetNode {
 
 function ofBucket(code: ProblemCode, text: string): Problem {
   return problemOf(code, 'Addon fleet', { ...headed(text), isOfUplink: true });
-}
-
-/** The inventory's name becomes the field manager of the applied objects. */
-function clientOf(server: Server): ApiClient {
-  return clientAs({ server, userAgent: `${fleetInventory}/1` }, masterUser);
 }

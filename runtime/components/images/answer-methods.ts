@@ -3,16 +3,16 @@
 import { zstdDecompressSync } from 'node:zlib';
 import type { Served, ValidParams } from '../../admin/methods.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { isWitnessNode } from '../../kubernetes/api/witness-node.ts';
 import { keyOf, resources } from '../../kubernetes/client/object-ref.ts';
 import { readRootImages } from '../../kubernetes/node/engine/root-images.ts';
 import { parseReference } from '../../kubernetes/node/registries/reference.ts';
+import { hasEnded } from '../problems/application-problems.ts';
 import { ImageError } from './image-error.ts';
 import { totalBytes } from './manifest.ts';
 import { methods } from './methods.ts';
 import { askNode, fetchBlob, findHolders } from './peers/fetch-blobs.ts';
 import { type ImageList, maxPieceBytes } from './protocol.ts';
-import { type ImageSite, memberNames, requireQuorum } from './site.ts';
+import { type ImageSite, memberNames, platformsOf, requireQuorum } from './site.ts';
 import { hexOf } from './store/blob-store.ts';
 import { publish } from './store/publish.ts';
 import { findLoaded, isLoaded } from './store/record.ts';
@@ -73,13 +73,7 @@ async function begin(site: ImageSite, params: ValidParams<'images.begin'>, signa
 
 async function requirePlatform({ client }: ImageSite, platforms: readonly string[]): Promise<void> {
   const { items } = await client.list({ ...resources.nodes, namespace: '' });
-  const needed = [
-    ...new Set(
-      items
-        .filter((node) => !isWitnessNode(node))
-        .flatMap(({ status }) => status?.nodeInfo?.architecture || []),
-    ),
-  ].map((name) => `linux/${name}`);
+  const needed = platformsOf(items);
   if (needed.length > 0 && !needed.some((platform) => platforms.includes(platform)))
     throw new ImageError(
       'invalid',
@@ -120,7 +114,7 @@ async function remove(site: ImageSite, { name, force }: ValidParams<'images.remo
   const { items } = await site.client.list({ ...resources.pods, namespace: '' });
   const user = items.find(
     ({ spec, status }) =>
-      !['Succeeded', 'Failed'].includes(status?.phase ?? '') &&
+      !hasEnded({ status }) &&
       [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].some(
         ({ image: reference = '' }) => findLoaded([image], reference) && !findLoaded(others, reference),
       ),

@@ -2,8 +2,8 @@
 
 import path from 'node:path';
 import { readDiskSpace } from '../../base/files/disk-space.ts';
-import type { ApiClient } from '../../kubernetes/client/api-client.ts';
-import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
+import type { NodeObject } from '../../kubernetes/api/objects/object-bytes.ts';
+import { isWitnessNode } from '../../kubernetes/api/witness-node.ts';
 import { type OwnEngine, readOwnEngine } from '../../kubernetes/node/repair/engine-files.ts';
 import type { ComponentContext } from '../component.ts';
 import { ImageError } from './image-error.ts';
@@ -11,13 +11,7 @@ import { BlobStore } from './store/blob-store.ts';
 import { Catalog } from './store/catalog.ts';
 import { KeptImages } from './store/kept-images.ts';
 
-type Context = Pick<
-  ComponentContext,
-  'config' | 'server' | 'serving' | 'members' | 'nodeName' | 'runningNode' | 'clock' | 'log' | 'signal'
->;
-
-export interface ImageSite extends Context {
-  readonly client: ApiClient;
+export interface ImageSite extends ComponentContext {
   readonly blobs: BlobStore;
   readonly catalog: Catalog;
   readonly kept: KeptImages;
@@ -25,15 +19,13 @@ export interface ImageSite extends Context {
   readonly engine: () => (OwnEngine & { readonly socket: string }) | null;
 }
 
-export function openSite(context: Context, readSpace = readDiskSpace): ImageSite {
+export function openSite(context: ComponentContext, readSpace = readDiskSpace): ImageSite {
   const { dataDirectory, containers } = context.config();
   const root = path.join(dataDirectory, 'site-images');
-  const client = clientAs({ server: context.server, userAgent: 'trivet-images/1' }, masterUser);
   return {
     ...context,
-    client,
     blobs: new BlobStore(root, () => readSpace(dataDirectory), context.clock.now),
-    catalog: new Catalog(`${root}.json`, { ...context, client }),
+    catalog: new Catalog(`${root}.json`, context),
     kept: new KeptImages(path.join(dataDirectory, 'system-images.json')),
     engine: () => {
       const own = context.runningNode() && readOwnEngine(path.dirname(containers.engine));
@@ -60,4 +52,12 @@ export function memberNames({ serving, members }: ImageSite): readonly string[] 
 
 export function onlinePeers(site: ImageSite): readonly string[] {
   return memberNames(site).filter((name) => name !== site.nodeName() && site.members.isOnline(name));
+}
+
+/** Returns the platforms of the nodes that can run pods. */
+export function platformsOf(nodes: readonly NodeObject[]): string[] {
+  const architectures = nodes
+    .filter((node) => !isWitnessNode(node))
+    .flatMap(({ status }) => status?.nodeInfo?.architecture || []);
+  return [...new Set(architectures)].map((name) => `linux/${name}`);
 }

@@ -28,7 +28,7 @@ export async function start(context: ComponentContext): Promise<RunningComponent
   return {
     site,
     lead: (term) => {
-      void new Spares(site, term).run();
+      void new Spares({ ...site, signal: term.signal }).run(term);
       void runSharing(site, term);
     },
     methods: imageMethods(site, system),

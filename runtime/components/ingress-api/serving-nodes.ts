@@ -1,6 +1,7 @@
 /** Tells on which nodes the ingress listens. Pure. */
 
 import { servingAnnotation } from '../../base/cluster-network.ts';
+import { hasCondition } from '../../kubernetes/api/objects/object-state.ts';
 import type { Node } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 
 export { servingAnnotation };
@@ -10,13 +11,9 @@ export function isMarked({ metadata, status }: Node): boolean {
   return mark !== undefined && mark === status?.nodeInfo?.bootID;
 }
 
-export function isReady({ status }: Node): boolean {
-  return status?.conditions?.some((one) => one.type === 'Ready' && one.status === 'True') === true;
-}
-
 export function servingAddresses(nodes: readonly Node[]): readonly string[] {
   return nodes
-    .filter((node) => isReady(node) && isMarked(node))
+    .filter((node) => hasCondition(node, 'Ready') && isMarked(node))
     .flatMap(({ status }) => status?.addresses?.find(({ type }) => type === 'InternalIP')?.address ?? [])
     .sort();
 }

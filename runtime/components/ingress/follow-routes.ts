@@ -20,15 +20,6 @@ export interface Planned {
   readonly plan: RoutePlan;
 }
 
-export interface FollowedRoutes {
-  /** Null until all objects are known, because a part of them would remove routes from a running HAProxy. */
-  readonly current: () => Planned | null;
-  /** Leaves these objects out until their content changes. */
-  readonly refuse: (objects: ReadonlyMap<ApiObject, string>) => void;
-  /** Removes the objects from the local copy. */
-  readonly forget: () => void;
-}
-
 type Network = Pick<NodeNetwork, 'follow' | 'forget' | 'select' | 'services' | 'quorum'>;
 
 const authSecretsName = 'ingress-auth-secrets';
@@ -42,7 +33,7 @@ export function followRoutes(
   network: Network,
   { signal, guard, clock }: Pick<ComponentContext, 'signal' | 'guard' | 'clock'>,
   onChange: () => void,
-): FollowedRoutes {
+) {
   const names = [authSecretsName];
   let refusals = new WeakMap<ApiObject, string>();
   /** The Services that the plan has asked for, as they were then. */
@@ -127,7 +118,8 @@ export function followRoutes(
     return authSecrets.byKey(key);
   };
   return {
-    current: () => {
+    /** Null until all objects are known, because a part of them would remove routes from a running HAProxy. */
+    current: (): Planned | null => {
       const now = clock.wallNow();
       if (planned !== null && !isOutdated(planned, now)) return planned;
       const objects: Objects = {
@@ -151,10 +143,12 @@ export function followRoutes(
       planned = { objects, plan };
       return planned;
     },
-    refuse: (objects) => {
+    /** Leaves these objects out until their content changes. */
+    refuse: (objects: ReadonlyMap<ApiObject, string>) => {
       for (const [object, complaint] of objects) refusals.set(object, complaint);
       invalidate();
     },
+    /** Removes the objects from the local copy. */
     forget: () => {
       for (const name of names) network.forget(name);
     },

@@ -130,8 +130,8 @@ export function runIngress(context: ComponentContext, network: NodeNetwork, prox
     );
   };
   return {
-    lead: (term, server) => {
-      void runStatus(term, server, [statusInputs, configChanges], observe);
+    lead: (term) => {
+      void runStatus(term, [statusInputs, configChanges], observe);
       ofPolicies = followPolicies(term, routes.current);
     },
     waitsFor: () => obstacle,

@@ -19,6 +19,7 @@ import { isServedByHost } from '../../kubernetes/network/services/service-elemen
 import type { NodeNetwork } from '../../kubernetes/node/network/node-network.ts';
 import type { ComponentContext } from '../component.ts';
 import { isLeaving } from '../nodes/rollout-marks.ts';
+import { hasEnded } from '../problems/application-problems.ts';
 import type { Wanted } from './floating/address-keeper.ts';
 import { floatingAddressesOf, isExcluded } from './own-services.ts';
 import { isLocal } from './sharing.ts';
@@ -98,7 +99,7 @@ export async function followServices(
 }
 
 function usesHostPort({ spec, status }: Pod, port: number): boolean {
-  if (['Succeeded', 'Failed'].includes(status?.phase ?? '')) return false;
+  if (hasEnded({ status })) return false;
   return [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])]
     .flatMap(({ ports = [] }) => ports)
     .some(({ hostPort, protocol = 'TCP' }) => hostPort === port && protocol === 'TCP');

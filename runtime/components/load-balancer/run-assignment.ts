@@ -10,11 +10,10 @@ import { poolEntries, poolOf } from '../../config/addons/address-pool.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import type { LiveConfig } from '../../config/live-config.ts';
 import type { ApiObject, Typed } from '../../kubernetes/api/objects/object-bytes.ts';
+import { hasCondition } from '../../kubernetes/api/objects/object-state.ts';
 import type { Node, Service } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import type { EndpointSlice } from '../../kubernetes/api/schemas/generated/types/api-discovery-v1.ts';
 import { ApiError } from '../../kubernetes/api/status.ts';
-import type { ApiClient } from '../../kubernetes/client/api-client.ts';
-import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import { runController } from '../../kubernetes/client/machinery/controller.ts';
 import { eventRecorder } from '../../kubernetes/client/machinery/record-events.ts';
 import { keyOf, resources } from '../../kubernetes/client/object-ref.ts';
@@ -23,8 +22,8 @@ import { AddressOwners } from '../../kubernetes/network/services/address-owners.
 import { hostClaimsOf } from '../../kubernetes/network/services/host-claims.ts';
 import { addressesOfNodes } from '../../kubernetes/network/services/management-ports.ts';
 import { isOfGateway, isServedByHost } from '../../kubernetes/network/services/service-elements.ts';
-import type { NodeServices } from '../component.ts';
-import { isMarked, isReady } from '../ingress-api/serving-nodes.ts';
+import type { ComponentContext, Term } from '../component.ts';
+import { isMarked } from '../ingress-api/serving-nodes.ts';
 import { machinePortsOf } from './machine-ports.ts';
 import {
   type Assignment,
@@ -38,26 +37,17 @@ import {
 import { type ObservedServices, planAddresses, rivalsOf } from './plan-addresses.ts';
 import { explainDifference, isLocal } from './sharing.ts';
 
-export interface AssignmentOptions
-  extends Pick<NodeServices, 'config' | 'ranges' | 'reservedPorts'>,
-    Pick<ObservedServices, 'check'> {
-  readonly client: ApiClient;
-}
-
-export interface RunningAssignment {
-  readonly wake: () => void;
-  /** Reports the Services without an address. */
-  readonly problems: () => readonly Problem[];
-}
-
 /** The types of MetalLB, PureLB and OpenELB. */
 const rivalTypes = ['ipaddresspools.metallb.io', 'servicegroups.purelb.io', 'eips.network.kubesphere.io'];
 const key = 'all';
 const maxProblems = 20;
 
-export function runAssignment(context: ControllerContext, options: AssignmentOptions): RunningAssignment {
-  const { informers, clock, log } = context;
-  const { client, config, ranges, reservedPorts, check } = options;
+export function runAssignment(
+  context: Term,
+  { config, configChanges, ranges, reservedPorts }: ComponentContext,
+  check: ObservedServices['check'],
+) {
+  const { informers, client, clock, log, signal } = context;
   const services = informers.of(resources.services);
   const nodes = informers.of(resources.nodes);
   const pods = informers.of(resources.pods, { keep: withHostPortsOnly });
@@ -147,7 +137,8 @@ export function runAssignment(context: ControllerContext, options: AssignmentOpt
   );
   const wake = (): void => queue.add(key);
   index.listen((changed) => isLocal(index.service(changed) ?? {}) && wake());
-  return { wake, problems: () => problems.slice(0, maxProblems) };
+  configChanges.listen(wake, signal);
+  return { signal, problems: () => problems.slice(0, maxProblems) };
 }
 
 function isPublished({ spec }: Service): boolean {
@@ -207,7 +198,7 @@ function hostPortsOf(config: LiveConfig): ReadonlyMap<string, string> {
 
 function nodeAddresses(service: Service, nodes: readonly Typed<Node>[], slices: readonly EndpointSlice[]) {
   const endpoints = slices.flatMap((slice) => slice.endpoints ?? []);
-  const ready = nodes.filter((node) => isReady(node) && !isExcluded(node));
+  const ready = nodes.filter((node) => hasCondition(node, 'Ready') && !isExcluded(node));
   const serving = ready.filter((node) => {
     if (isServedByHost(service)) return isMarked(node);
     return (

@@ -6,31 +6,30 @@ import { problemIf } from '../../base/problems/problem.ts';
 import { listedProblems } from '../../base/problems/sentences.ts';
 import { poolEntries, poolOf } from '../../config/addons/address-pool.ts';
 import { addonSettings } from '../../config/addons/list.ts';
-import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { keepRules } from '../../kubernetes/network/keep-rules.ts';
 import { keepTables } from '../../kubernetes/network/kept-tables.ts';
 import { isShuttingDown } from '../../kubernetes/node/pods/is-shutting-down.ts';
-import type { ComponentContext, NodeServices, RunningComponent, Server } from '../component.ts';
-import { componentClient } from '../runner/rights.ts';
+import type { CleanUpContext, ComponentContext, RunningComponent } from '../component.ts';
+import { Latest } from '../runner/latest.ts';
 import { cloudWarnings, runFloating, unheldProblem } from './floating/run-floating.ts';
 import { place, readSiteLinks } from './floating/site-links.ts';
 import { type FollowedServices, followServices } from './follow-services.ts';
 import { HandOver } from './hand-over.ts';
 import { noVisitorRules, visitorRules } from './machine-ports.ts';
 import { withStatus } from './own-services.ts';
-import { type RunningAssignment, runAssignment } from './run-assignment.ts';
+import { runAssignment } from './run-assignment.ts';
 
 export { rights } from './rights.ts';
 
 const withoutContainers: FollowedServices = { wanted: () => new Map(), leaving: () => [], at: () => [] };
 
 export function start(context: ComponentContext): RunningComponent {
-  const { config, ranges, reservedPorts, nodeName } = context;
+  const { config, nodeName } = context;
   const entries = () => poolEntries(addonSettings(config(), 'load-balancer'));
   const cloud = cloudWarnings();
   let services: FollowedServices | null = null;
-  let assignment: RunningAssignment | null = null;
+  const assignments = new Latest<ReturnType<typeof runAssignment>>();
   const ports = closePorts(context);
   const handOver = new HandOver({
     now: context.clock.now,
@@ -44,21 +43,14 @@ export function start(context: ComponentContext): RunningComponent {
     services = node === null ? withoutContainers : await followServices(context, await node.network);
   });
   return {
-    lead: (term, server) => {
-      const check = (address: string) => keeper.check(address);
-      assignment = runAssignment(term, { client: clientOf(server), config, ranges, reservedPorts, check });
-      context.configChanges.listen(assignment.wake, term.signal);
-      term.signal.addEventListener('abort', () => {
-        assignment = null;
-      });
-    },
+    lead: (term) => assignments.set(runAssignment(term, context, (address) => keeper.check(address))),
     waitsFor: () => (services === null ? 'The network of this node’s pods has not started yet.' : null),
     problems: () => [
       ...listedProblems('AddressUnusable', 'Addon load-balancer', [
         ...new Set([...rangeWarnings(entries()), ...keeper.warnings()]),
         ...(entries().length > 0 ? cloud : []),
       ]),
-      ...(assignment?.problems() ?? []),
+      ...(assignments.value?.problems() ?? []),
       ...keeper.unheld().map((address) => {
         const keys = services?.at(address) ?? [];
         return unheldProblem(address, keys.join(', '), keys[0]?.split('/')[0]);
@@ -77,8 +69,7 @@ export function start(context: ComponentContext): RunningComponent {
   };
 }
 
-export async function cleanUp({ server }: NodeServices): Promise<void> {
-  const client = clientOf(server);
+export async function cleanUp({ client }: CleanUpContext): Promise<void> {
   for (const service of (await client.list({ ...resources.services, namespace: '' })).items) {
     const changed = withStatus(service, null, '');
     if (changed !== null) await client.update(resources.services, changed, 'status');
@@ -96,19 +87,8 @@ function rangeWarnings(entries: readonly string[]): readonly string[] {
   );
 }
 
-function clientOf(server: Server): ApiClient {
-  return componentClient(server, 'trivet-load-balancer/1');
-}
-
-interface ClosedPorts {
-  /** False while ports are open that must be closed. The node must then take no address. */
-  readonly isReady: () => boolean;
-  readonly warnings: () => readonly string[];
-  readonly remove: () => Promise<unknown>;
-}
-
 /** Keeps the kernel's rules in step with the setting `managementPorts`. */
-function closePorts({ config, reservedPorts, clock, log, signal }: ComponentContext): ClosedPorts {
+function closePorts({ config, reservedPorts, clock, log, signal }: ComponentContext) {
   const wanted = derived(
     () => [config()],
     (now) => visitorRules(now, reservedPorts().keys()),
@@ -121,6 +101,7 @@ function closePorts({ config, reservedPorts, clock, log, signal }: ComponentCont
     isWritten = true;
   });
   return {
+    /** False while ports are open that must be closed. The node must then take no address. */
     isReady: () => wanted() === noVisitorRules || isWritten,
     warnings: () => {
       const { managementPorts, ...settings } = addonSettings(config(), 'load-balancer');

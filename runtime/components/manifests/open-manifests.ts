@@ -1,18 +1,15 @@
 /** Connects the parts of this folder on one node. */
 
 import path from 'node:path';
-import type { Served } from '../../admin/methods.ts';
-import type { Clock } from '../../base/clock.ts';
 import { existsSync, watch } from '../../base/host/files.ts';
-import type { Log } from '../../base/logging/log.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import type { Input } from '../../base/repeat.ts';
 import type { ManifestSource } from '../../config/manifests-schema.ts';
-import type { ApiServer } from '../../kubernetes/apiserver/http/api-server.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
-import { type ClientOptions, clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
+import type { ComponentContext, Server } from '../component.ts';
+import { componentClient } from '../runner/rights.ts';
 import { fleetInventory, imageInventory, inventoryOf } from './apply/inventory.ts';
 import { methods } from './methods.ts';
 import type { FetchSource } from './read/fetch/fetched.ts';
@@ -29,56 +26,45 @@ import { runSources } from './read/run-sources.ts';
 import { readProblems } from './read/source-status.ts';
 import { runManifests } from './run-manifests.ts';
 import { answerAboutReleases } from './state/requests.ts';
-import type { TrialSites } from './trial/trial-site.ts';
+import type { TrialSite } from './trial/trial-site.ts';
 
-export interface OpenManifestsOptions extends Pick<OwnManifests, 'isImage' | 'sources'> {
-  readonly server: Pick<ApiServer, 'handleAs'>;
-  readonly clock: Clock;
-  readonly log: Log;
+export interface OpenManifestsOptions
+  extends Pick<OwnManifests, 'isImage' | 'sources'>,
+    Pick<ComponentContext, 'server' | 'clock' | 'log' | 'signal'> {
   /**
    * Returns the sources from `trivet config set`; null if none are set. They replace the sources in the
    * machines' own configuration.
    */
   readonly clusterSources: () => readonly ManifestSource[] | null;
   readonly fetchSource: FetchSource;
-  readonly siteOf: TrialSites['of'];
-  readonly snapshots: TrialSites['snapshots'];
+  readonly siteOf: (term: ControllerContext) => TrialSite;
+  readonly snapshots: TrialSite['snapshots'];
   readonly clusterName: () => string;
   /** The file with the image's manifests. Default: `manifestsFile`. */
   readonly file?: string;
 }
 
-export interface Manifests {
-  /** A hash of the image's manifests and sources; null if it has none. */
-  readonly hash: string | null;
-  /** Keeps the manifests applied, until `context.signal` aborts. Writes only through `server`. */
-  readonly lead: (context: ControllerContext, server: ClientOptions['server']) => void;
-  /** Works on every node, not only on the leader. */
-  readonly problems: () => Promise<readonly Problem[]>;
-  readonly methods: Served;
-  readonly stop: () => void;
-}
-
-export function openManifests(options: OpenManifestsOptions): Manifests {
-  const { server, clock, log, isImage, sources, file = manifestsFile } = options;
+export function openManifests(options: OpenManifestsOptions) {
+  const { server, isImage, sources, file = manifestsFile } = options;
   const own = { file, sources, isImage, hash: isImage ? hashOfManifests(file, sources) : null };
   const client = clientOf(server, imageInventory);
-  const stopping = new AbortController();
-  void shareImageManifests(client, own, { clock, log, signal: stopping.signal });
+  void shareImageManifests({ ...options, client }, own);
   // The leader also keeps its warnings in memory, because a full datastore cannot store them.
   const ownWarnings = new Map<ManifestSource, Problem>();
   return {
+    /** A hash of the image's manifests and sources; null if it has none. */
     hash: own.hash,
-    lead: (context, tracked) => lead(context, { ...options, server: tracked }, own, ownWarnings),
+    /** Keeps the manifests applied, until `context.signal` aborts. Writes only through `tracked`. */
+    lead: (context: ControllerContext, tracked: Server) =>
+      lead(context, { ...options, server: tracked }, own, ownWarnings),
+    /** Works on every node, not only on the leader. */
     problems: async () => {
       const all = [...(await readProblems(client)), ...ownWarnings.values()];
       return [...new Map(all.map((one) => [one.key, one])).values()];
     },
     methods: methods.serve({
-      'update.release': (params) =>
-        answerAboutReleases(client, params, { ...options, signal: stopping.signal }),
+      'update.release': (params) => answerAboutReleases(client, params, options),
     }),
-    stop: () => stopping.abort(),
   };
 }
 
@@ -150,6 +136,6 @@ function fileChanges(file: string): Input {
 }
 
 /** The inventory's name becomes the field manager, so that each source owns the fields that it applies. */
-function clientOf(server: ClientOptions['server'], inventory: string): ApiClient {
-  return clientAs({ server, userAgent: `${inventory}/1` }, masterUser);
+function clientOf(server: Server, inventory: string): ApiClient {
+  return componentClient(server, `${inventory}/1`);
 }

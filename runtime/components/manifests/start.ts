@@ -10,15 +10,13 @@ import { fetchOnThread } from './read/fetch/fetch-on-thread.ts';
 import { openTrialSites } from './trial/trial-site.ts';
 
 export function start(context: ComponentContext): RunningComponent {
-  const { config, server, startThread, clock, log } = context;
+  const { config, startThread } = context;
   const sites = openTrialSites(context);
-  const { lead, problems, methods, stop } = openManifests({
+  const { lead, problems, methods } = openManifests({
+    ...context,
     siteOf: sites.of,
     snapshots: sites.snapshots,
     clusterName: () => config().cluster.name,
-    server,
-    clock,
-    log,
     isImage: readImageFactsIfValid() !== null,
     sources: config().base.manifests.sources,
     clusterSources: () => sourcesSetIn(config().settings),
@@ -39,7 +37,6 @@ export function start(context: ComponentContext): RunningComponent {
   return {
     lead: (term, tracked) =>
       void awaitOffers(context, term, warn).then(() => term.signal.aborted || lead(term, tracked)),
-    stop,
     methods,
     problems: () => [...waiting, ...sites.problems()],
     clusterProblems: problems,

@@ -1,5 +1,6 @@
 /** Finds the copies of the history among the API's objects, and describes their state. Pure. */
 import type { Typed } from '../../kubernetes/api/objects/object-bytes.ts';
+import { hasCondition } from '../../kubernetes/api/objects/object-state.ts';
 import type {
   PersistentVolume,
   PersistentVolumeClaim,
@@ -34,10 +35,7 @@ export function findCopies(
     const node =
       volume?.spec?.nodeAffinity?.required?.nodeSelectorTerms?.[0]?.matchExpressions?.[0]?.values?.[0] ??
       null;
-    const isReady = (pod?.status?.conditions ?? []).some(
-      ({ type, status }) => type === 'Ready' && status === 'True',
-    );
-    return { name, claim, node, pod, isReady };
+    return { name, claim, node, pod, isReady: hasCondition(pod, 'Ready') };
   });
 }
 

@@ -1,12 +1,13 @@
 /** The credential of a Grafana outside of the cluster. It reaches only the Service, which only reads. */
 
 import { AdminRefusal } from '../../admin/server.ts';
-import { type Clock, pause } from '../../base/clock.ts';
+import { pause } from '../../base/clock.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import type { TokenReview } from '../../kubernetes/api/schemas/generated/types/api-authentication-v1.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { defineResource, refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import { perform } from '../../kubernetes/client/writes.ts';
+import type { ComponentContext } from '../component.ts';
 import { metadataOf, ownName } from './names.ts';
 import { accountWith, applying } from './objects/shared-objects.ts';
 
@@ -27,11 +28,7 @@ export const grafanaObjects: readonly ApiObject[] = [
 ];
 
 /** Returns the same token until its Secret is deleted, which revokes it. */
-export async function grantGrafana(
-  client: ApiClient,
-  clock: Clock,
-  signal: AbortSignal,
-): Promise<{ token: string; ca: string }> {
+export async function grantGrafana({ client, clock, signal }: ComponentContext) {
   const ref = refIn(resources.secrets, metadata);
   const earlier = (await client.find(ref))?.data?.token;
   // The removal of a node replaces the key that has signed the token.

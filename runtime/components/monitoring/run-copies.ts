@@ -2,39 +2,26 @@
 
 import { randomBytes } from '../../base/host/random.ts';
 import { messageOf } from '../../base/message-of.ts';
+import { addonSettings } from '../../config/addons/list.ts';
 import { ApiError } from '../../kubernetes/api/status.ts';
-import type { ApiClient } from '../../kubernetes/client/api-client.ts';
-import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import { runController } from '../../kubernetes/client/machinery/controller.ts';
 import { pathOf, refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import { perform, type Write } from '../../kubernetes/client/writes.ts';
-import { type Copy, findCopies } from './copies.ts';
-import { copyLabel, nameLabel, namespace, ownName, type Settings } from './names.ts';
+import type { ComponentContext, Term } from '../component.ts';
+import { findCopies } from './copies.ts';
+import { copyLabel, nameLabel, namespace, ownName } from './names.ts';
 import { planSender, validateRemoteWrite } from './objects/remote-write.ts';
 import { keySecretOf } from './objects/shared-objects.ts';
 import { type Observed, planCopies } from './plan-copies.ts';
 
-export interface CopiesOptions {
-  readonly client: ApiClient;
-  readonly settings: () => Settings;
-  readonly clusterName: string;
-  readonly members: () => Observed['members'];
-}
-
-export interface RunningCopies {
-  readonly wake: () => void;
-  readonly copies: () => readonly Copy[];
-  /** The key that permits writing to a copy. Null until the objects have been read. */
-  readonly key: () => string | null;
-  readonly problems: () => readonly string[];
-}
-
 /** An unchanged object is applied again after this time, which undoes the changes of others. */
 const repairMilliseconds = 300_000;
 
-export function runCopies(context: ControllerContext, options: CopiesOptions): RunningCopies {
-  const { informers, clock } = context;
-  const { client, clusterName } = options;
+export type RunningCopies = ReturnType<typeof runCopies>;
+
+export function runCopies(context: Term, { config, configChanges, members }: ComponentContext) {
+  const { informers, client, clock } = context;
+  const clusterName = config().cluster.name;
   const inNamespace = { fieldSelector: `metadata.namespace=${namespace}` };
   const nodes = informers.of(resources.nodes);
   const pods = informers.of(resources.pods, inNamespace);
@@ -49,7 +36,7 @@ export function runCopies(context: ControllerContext, options: CopiesOptions): R
   let refusal: string | null = null;
 
   const observe = async (): Promise<Observed> => {
-    const settings = options.settings();
+    const settings = addonSettings(config(), 'monitoring');
     const own =
       (await findSecret(ownName)) ??
       (await client.create(resources.secrets, keySecretOf(randomBytes(24).toString('hex'))));
@@ -62,7 +49,7 @@ export function runCopies(context: ControllerContext, options: CopiesOptions): R
       settings,
       clusterName,
       nodes: nodes.lister.all(),
-      members: options.members(),
+      members: members.known()?.map(({ name }) => name) ?? null,
       copies: copies(),
       serving: service?.spec?.selector?.[copyLabel],
       sender: planSender(settings, remote),
@@ -107,9 +94,10 @@ export function runCopies(context: ControllerContext, options: CopiesOptions): R
     },
     context,
   );
+  configChanges.listen(() => queue.add(ownName), context.signal);
   return {
-    wake: () => queue.add(ownName),
     copies,
+    /** The key that permits writing to a copy. Null until the objects have been read. */
     key: () => key,
     problems: () => [secretProblem, refusal].filter((text) => text !== null),
   };

@@ -10,8 +10,7 @@ import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import { perform, removalOf, type Write } from '../../kubernetes/client/writes.ts';
 import { readRootImages } from '../../kubernetes/node/engine/root-images.ts';
 import { explainMissingPrograms } from '../addons/missing-programs.ts';
-import type { ComponentContext, NodeServices, RunningComponent, Server } from '../component.ts';
-import { componentClient } from '../runner/rights.ts';
+import type { CleanUpContext, ComponentContext, RunningComponent } from '../component.ts';
 import { type Copy, explainCopies, findCopies } from './copies.ts';
 import { grafanaObjects, grantGrafana } from './grafana-access.ts';
 import { runHistory } from './history/run-history.ts';
@@ -44,9 +43,8 @@ const closedPort =
   'The metrics history lacks this node, because its api.metricsPort is 0: remove that setting.';
 
 export async function start(context: ComponentContext): Promise<RunningComponent> {
-  const { config, server, members } = context;
+  const { config, client } = context;
   const { node, problem } = await context.use('containers');
-  const settings = () => addonSettings(config(), 'monitoring');
   const { images } = config().containers;
   const image = node === null ? noImage : findImage(images);
   // The engine knows a new image only when it is ready.
@@ -56,38 +54,20 @@ export async function start(context: ComponentContext): Promise<RunningComponent
     isStarting = false;
   });
   return {
-    lead: (term, tracked) => {
-      const client = clientOf(tracked);
-      const names = () => members.known()?.map(({ name }) => name) ?? null;
-      const running = runCopies(term, {
-        client,
-        settings,
-        clusterName: config().cluster.name,
-        members: names,
-      });
-      void runHistory(term, { client, server, settings, running, isOnline: members.isOnline });
-      context.configChanges.listen(running.wake, term.signal);
-    },
+    lead: (term) => void runHistory(term, context, runCopies(term, context)),
     waitsFor: () => {
       if (node !== null && image === noImage) return explainMissingPrograms('monitoring', images);
       return isStarting ? 'Its pods are starting.' : null;
     },
     problems: () => problemIf('MetricsPortClosed', thisNode, config().api.metricsPort === 0 && closedPort),
     details: () => [`Prometheus’ API: http://${ownName}.${namespace}:${queryPort}`],
-    clusterProblems: async () => (isStarting ? [] : readProblems(clientOf(server))),
+    clusterProblems: async () => (isStarting ? [] : readProblems(client)),
     methods: methods.serve({ 'monitoring.grafana': () => grafanaAccess(context) }),
   };
 }
 
-export function cleanUp(
-  { server }: NodeServices,
-  { deleteData }: { readonly deleteData: boolean },
-): Promise<void> {
-  return removeObjects(clientOf(server), deleteData);
-}
-
 async function keepLabel(
-  { server, observeNode, clock, signal, log }: ComponentContext,
+  { client, observeNode, clock, signal, log }: ComponentContext,
   image: string,
   isReady: () => boolean,
 ): Promise<void> {
@@ -95,16 +75,16 @@ async function keepLabel(
   await repeat({ clock, log, signal, everyMilliseconds: 5_000, failure }, async () => {
     const own = isReady() ? observeNode() : null;
     if (own === null) return 2_000;
-    await labelNode(clientOf(server), own.name, image, own.metricsPort?.toString() ?? null);
+    await labelNode(client, own.name, image, own.metricsPort?.toString() ?? null);
     return 60_000;
   });
 }
 
 /** Resolves when a copy is ready, or when one should have been. */
-async function untilStarted({ server, clock, signal }: ComponentContext): Promise<void> {
+async function untilStarted({ client, clock, signal }: ComponentContext): Promise<void> {
   const end = clock.now() + startMilliseconds;
   await retry({ clock, signal, everyMilliseconds: 2_000 }, async () => {
-    const copies = await readCopies(clientOf(server)).catch(() => []);
+    const copies = await readCopies(client).catch(() => []);
     return copies.some(({ isReady }) => isReady) || clock.now() >= end;
   });
 }
@@ -127,20 +107,14 @@ async function readProblems(client: ApiClient): Promise<readonly Problem[]> {
   ]);
 }
 
-async function grafanaAccess({
-  config,
-  server,
-  serving,
-  observeNode,
-  clock,
-  signal,
-}: ComponentContext): Promise<GrafanaAccess> {
+async function grafanaAccess(context: ComponentContext): Promise<GrafanaAccess> {
+  const { config, serving, observeNode } = context;
   const { cluster, api } = config();
   const host = cluster.address ?? observeNode()?.addresses[0];
   if (serving.obstacle !== null || host === undefined)
     throw new AdminRefusal('unavailable', 'A credential for Grafana needs a quorum: see trivet status.');
   return {
-    ...(await grantGrafana(clientOf(server), clock, signal)),
+    ...(await grantGrafana(context)),
     cluster: cluster.name,
     host,
     isFloating: cluster.address !== undefined,
@@ -150,12 +124,8 @@ async function grafanaAccess({
   };
 }
 
-function clientOf(server: Server): ApiClient {
-  return componentClient(server, `${ownName}/1`);
-}
-
 /** Removes the objects of the disabled addon. */
-async function removeObjects(client: ApiClient, withData: boolean): Promise<void> {
+export async function cleanUp({ client, deleteData }: CleanUpContext): Promise<void> {
   const data = [
     ...copyNames.map((name) => refIn(resources.persistentVolumeClaims, { namespace, name })),
     ...grafanaObjects.map(refOf),
@@ -163,7 +133,7 @@ async function removeObjects(client: ApiClient, withData: boolean): Promise<void
   const refs = [
     ...copyNames.map((name) => refIn(resources.deployments, { namespace, name })),
     ...[serviceOf(''), configMapOf({}), problemsOf([]), keySecretOf(''), ...accessObjects].map(refOf),
-    ...(withData ? data : []),
+    ...(deleteData ? data : []),
   ];
   for (const ref of refs) await perform(client, { kind: 'remove', ref });
   for (const { metadata } of (await client.list({ ...resources.nodes, namespace: '' })).items)

@@ -5,11 +5,11 @@
 import { askAgent } from '../../admin/client.ts';
 import { powerRequestMilliseconds } from '../../admin/stop-pods.ts';
 import { retry } from '../../base/repeat.ts';
-import type { ApiClient } from '../../kubernetes/client/api-client.ts';
+import { annotationOf } from '../../kubernetes/api/objects/object-state.ts';
 import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import { switchedOffAnnotation } from '../../kubernetes/controllers/nodes/node-object.ts';
+import { annotate } from '../annotate.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
-import { componentClient } from '../runner/rights.ts';
 import { powerCalls } from './calls.ts';
 import { methods } from './methods.ts';
 
@@ -17,14 +17,14 @@ import { methods } from './methods.ts';
 const holdMilliseconds = 30_000;
 
 export function start(context: ComponentContext): RunningComponent {
-  const { config, server, serving, log } = context;
-  const client = componentClient(server, 'trivet-power/1');
+  const { config, client, serving, log } = context;
   let hasBegun = false;
   const mark = async (name: string): Promise<void> => {
     hasBegun = true;
-    if (serving.obstacle === null) await annotate(client, name, 'true');
+    if (serving.obstacle === null)
+      await annotate(client, refIn(resources.nodes, { name }), { [switchedOffAnnotation]: 'true' });
   };
-  void unmark(context, client, () => hasBegun);
+  void unmark(context, () => hasBegun);
   const stopOwnPods = async (hold: number) => {
     await context.runningNode()?.stopPods(hold);
     return {};
@@ -50,21 +50,17 @@ export function start(context: ComponentContext): RunningComponent {
   };
 }
 
-async function unmark(context: ComponentContext, client: ApiClient, isOver: () => boolean): Promise<void> {
+async function unmark(context: ComponentContext, isOver: () => boolean): Promise<void> {
   // After a site's start, the quorum comes only with the other machines.
   await retry(
     { ...context, everyMilliseconds: 5_000, failure: 'the Node is still marked as off' },
     async () => {
       const name = context.nodeName();
       if (isOver() || name === null) return isOver();
-      const node = await client.find(refIn(resources.nodes, { name }));
-      if (node?.metadata.annotations?.[switchedOffAnnotation]) await annotate(client, name, null);
+      const ref = refIn(resources.nodes, { name });
+      if (annotationOf(await context.client.find(ref), switchedOffAnnotation))
+        await annotate(context.client, ref, { [switchedOffAnnotation]: null });
       return true;
     },
   );
-}
-
-async function annotate(client: ApiClient, name: string, value: string | null): Promise<void> {
-  const body = { metadata: { annotations: { [switchedOffAnnotation]: value } } };
-  await client.patch(refIn(resources.nodes, { name }), { kind: 'merge', body });
 }

@@ -7,7 +7,7 @@ import { within } from '../../base/within.ts';
 import { jsonAnswer } from '../../kubernetes/apiserver/http/plain-answers.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
-import { componentClient } from '../runner/rights.ts';
+import { Latest } from '../runner/latest.ts';
 import type { Workloads } from './application-problems.ts';
 import { Delays } from './delays.ts';
 import { followWorkloads } from './follow-workloads.ts';
@@ -35,8 +35,8 @@ const keptMilliseconds = 60_000;
 export function start(context: ComponentContext): RunningProblems {
   const { clock, signal, nodeProblems } = context;
   const delays = new Delays(clock);
-  let leading: { readonly signal: AbortSignal; readonly list: SiteList } | null = null;
-  const ownList = () => (leading?.signal.aborted === false ? leading.list.problems : null);
+  const terms = new Latest<{ readonly signal: AbortSignal; readonly list: SiteList }>();
+  const ownList = () => terms.value?.list.problems ?? null;
   const readList = followList(context, ownList);
   const due = async (limitMilliseconds: number) => [
     ...(await readList(limitMilliseconds)),
@@ -51,13 +51,10 @@ export function start(context: ComponentContext): RunningProblems {
     due,
     isDue: (problem) =>
       delays.sightings.get(reportedBy(context.nodeName() ?? '', problem).key)?.isDue === true,
-    lead: (term, tracked) => {
-      const client = componentClient(tracked, 'trivet-problems/1');
-      const list = new SiteList({ ...context, client, workloads: lazyWorkloads(term) });
-      leading = { signal: term.signal, list };
-      void list.run(term).then(() => {
-        if (leading?.list === list) leading = null;
-      });
+    lead: (term) => {
+      const list = new SiteList({ ...context, client: term.client, workloads: lazyWorkloads(term) });
+      terms.set({ signal: term.signal, list });
+      void list.run(term);
     },
     methods: methods.serve({
       'status.singlePoints': async () => (await import('./read-points.ts')).readSinglePoints(context),
@@ -79,8 +76,7 @@ function lazyWorkloads(term: ControllerContext): () => Workloads | null {
 }
 
 function followList(context: ComponentContext, ownList: () => readonly Problem[] | null) {
-  const { clock, serving, members, server } = context;
-  const client = componentClient(server, 'trivet-problems/1');
+  const { client, clock, serving, members } = context;
   let last = { at: 0, problems: [] as readonly Problem[] };
   let reading: Promise<void> | null = null;
   const ask = async (): Promise<readonly Problem[] | null> => {

@@ -4,6 +4,7 @@ import { randomBytes } from '../../base/host/random.ts';
 import { sharedResults } from '../../base/shared-results.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
+import { secretText } from '../own-secret.ts';
 
 const metadata = { namespace: 'kube-system', name: 'trivet-registry' };
 export const loginRef = refIn(resources.secrets, metadata);
@@ -35,10 +36,7 @@ export class Login {
   provide(): Promise<string | null> {
     return this.#share('', async () => {
       const secret = (await this.#client.find(loginRef)) ?? (await this.#create());
-      const field = (key: string) =>
-        Buffer.from(secret.data?.[key] ?? '', 'base64')
-          .toString()
-          .trim();
+      const field = (key: string) => secretText(secret, key).trim();
       const isUsable =
         /^[\w.@-]+$/.test(field('username')) && field('password').length >= minPasswordCharacters;
       this.username = isUsable ? field('username') : '';

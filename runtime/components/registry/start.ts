@@ -6,9 +6,8 @@ import { perform } from '../../kubernetes/client/writes.ts';
 import { formatEndpoint } from '../../peers/endpoint.ts';
 import { openAddonPort } from '../addons/https/open-port.ts';
 import { exportAuthority } from '../certificates/start.ts';
-import type { ComponentContext, ComponentModule, RunningComponent } from '../component.ts';
+import type { CleanUpContext, ComponentContext, RunningComponent } from '../component.ts';
 import { allRecords, recordIn, recordRef, registryHost } from '../images/store/record.ts';
-import { componentClient } from '../runner/rights.ts';
 import { Login, loginRef } from './login.ts';
 import { methods } from './methods.ts';
 import { serveRegistry } from './serve.ts';
@@ -16,11 +15,10 @@ import { serveRegistry } from './serve.ts';
 export { rights } from './rights.ts';
 
 export async function start(context: ComponentContext): Promise<RunningComponent> {
-  const { config, members, credentials } = context;
+  const { config, client, members, credentials } = context;
   const { site } = await context.use('images');
-  const client = componentClient(context.server, 'trivet-registry/1');
   const login = new Login(client);
-  const { port, problems, stop } = openAddonPort('registry', context, client, serveRegistry(site, login));
+  const { port, problems, stop } = openAddonPort('registry', context, serveRegistry(site, login));
   void keepLogin(context, login);
   return {
     waitsFor: () =>
@@ -51,10 +49,9 @@ async function keepLogin({ serving, clock, log, signal }: ComponentContext, logi
   });
 }
 
-export const cleanUp: NonNullable<ComponentModule['cleanUp']> = async ({ server }, { deleteData }) => {
+export async function cleanUp({ client, deleteData }: CleanUpContext): Promise<void> {
   if (!deleteData) return;
-  const client = componentClient(server, 'trivet-registry/1');
   const images = (await client.list(allRecords)).items.flatMap((item) => recordIn(item) ?? []);
   const pushed = images.filter(({ name }) => name.startsWith(`${registryHost}/`));
   for (const ref of [...pushed.map(recordRef), loginRef]) await perform(client, { kind: 'remove', ref });
-};
+}

@@ -4,13 +4,13 @@
  */
 
 import { createPrivateKey } from 'node:crypto';
-import path from 'node:path';
 import { withLength } from '../../base/encoding/ssh-string.ts';
 import { randomBytes } from '../../base/host/random.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
-import { CopyFiles } from '../../kubernetes/node/local-copy/copy-files.ts';
-import type { NodeServices } from '../component.ts';
+import type { ComponentContext } from '../component.ts';
+import { copyFilesOf } from '../containers/start.ts';
+import { provideSecret } from '../own-secret.ts';
 
 const metadata = { namespace: 'kube-system', name: 'trivet-remote-access' };
 export const keyRef = refIn(resources.secrets, metadata);
@@ -32,20 +32,19 @@ export class SiteKey {
   /** Whether the Secret has no valid key. The known one stays in use. */
   isDamaged = false;
   readonly #client: ApiClient;
-  readonly #files: CopyFiles;
+  readonly #files;
   #seed = '';
 
-  constructor({ config, credentials }: Pick<NodeServices, 'config' | 'credentials'>, client: ApiClient) {
-    const { clusterId, privateKey } = credentials();
-    const directory = path.join(config().dataDirectory, 'remote-access-key');
-    this.#client = client;
-    this.#files = new CopyFiles(directory, `${clusterId} ${privateKey}`);
+  constructor(context: ComponentContext) {
+    this.#client = context.client;
+    this.#files = copyFilesOf(context, 'remote-access-key');
     this.#use(String(this.#files.load().get('seed') ?? ''));
   }
 
   /** Needs a quorum. Rejects if another machine has made the Secret meanwhile, or if the disk is full. */
   async refresh(signal: AbortSignal): Promise<void> {
-    const secret = (await this.#client.find(keyRef)) ?? (await this.#create());
+    const make = () => ({ data: { seed: randomBytes(seedBytes).toString('base64') } });
+    const secret = await provideSecret(this.#client, keyRef, make);
     if (signal.aborted) return;
     this.isDamaged = !this.#use(secret.data?.seed ?? '');
     await this.#files.save(new Map([['seed', this.#seed]]), () => false);
@@ -55,11 +54,6 @@ export class SiteKey {
     this.value = null;
     this.#seed = '';
     return this.#files.erase();
-  }
-
-  #create() {
-    const data = { seed: randomBytes(seedBytes).toString('base64') };
-    return this.#client.create(keyRef, { apiVersion: 'v1', kind: 'Secret', metadata, data });
   }
 
   #use(seed: string): boolean {

@@ -8,8 +8,7 @@ import { timeoutSignal } from '../../base/host/time.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { repeat } from '../../base/repeat.ts';
 import { perform } from '../../kubernetes/client/writes.ts';
-import type { ComponentContext, NodeServices, RunningComponent } from '../component.ts';
-import { componentClient } from '../runner/rights.ts';
+import type { CleanUpContext, ComponentContext, RunningComponent } from '../component.ts';
 import { Access } from './access.ts';
 import { openingCalls } from './calls.ts';
 import { methods } from './methods.ts';
@@ -27,7 +26,7 @@ const noKey =
 
 export function start(context: ComponentContext): RunningComponent {
   const { clock, log, signal, members, serving } = context;
-  const key = new SiteKey(context, clientOf(context));
+  const key = new SiteKey(context);
   const opening = new Opening(path.join(context.config().dataDirectory, 'remote-access.json'), clock);
   const access = new Access(context, key, opening);
   const save = () =>
@@ -82,8 +81,8 @@ export function start(context: ComponentContext): RunningComponent {
   };
 }
 
-export async function cleanUp(services: NodeServices, { deleteData }: { readonly deleteData: boolean }) {
-  if (deleteData) await perform(clientOf(services), { kind: 'remove', ref: keyRef });
+export async function cleanUp({ client, deleteData }: CleanUpContext) {
+  if (deleteData) await perform(client, { kind: 'remove', ref: keyRef });
 }
 
 function refusalOf(access: Access, key: SiteKey, minutes: number): string | null {
@@ -102,8 +101,4 @@ async function compareWithOthers(context: ComponentContext, opening: Opening): P
     opening.adopt(await openingCalls.send(context, name, 'remote-access.compare', opening.now(), limit));
   };
   await Promise.allSettled(others.map(compare));
-}
-
-function clientOf({ server }: Pick<NodeServices, 'server'>) {
-  return componentClient(server, 'trivet-remote-access/1');
 }

@@ -6,7 +6,7 @@ import { askAgent, isAdminError } from '../../admin/client.ts';
 import type { ValidParams } from '../../admin/methods.ts';
 import { type AdminCall, AdminRefusal } from '../../admin/server.ts';
 import { pause } from '../../base/clock.ts';
-import { isSet, stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import { annotationOf } from '../../kubernetes/api/objects/object-state.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import { leftoverOf } from '../../kubernetes/controllers/volumes/copy-marks.ts';
@@ -22,7 +22,6 @@ export interface Evacuation {
   readonly obstacles: readonly { readonly title: string; readonly reason: string }[];
 }
 
-type Services = Pick<ComponentContext, 'members' | 'config' | 'clock'>;
 type Caller = Pick<AdminCall, 'signal' | 'emit'>;
 
 const roundMilliseconds = 1_000;
@@ -30,12 +29,11 @@ const roundMilliseconds = 1_000;
 const stalledMilliseconds = 900_000;
 
 export async function evacuate(
-  services: Services,
-  client: ApiClient,
+  services: ComponentContext,
   { node, skipsObstacles }: ValidParams<'node.evacuate'>,
   caller: Caller,
 ): Promise<Evacuation> {
-  const run = new EvacuationRun(services, client, node, caller);
+  const run = new EvacuationRun(services, node, caller);
   try {
     while (!(await run.round(skipsObstacles))) {
       await pause(services.clock, roundMilliseconds, caller.signal);
@@ -43,22 +41,20 @@ export async function evacuate(
     }
     return run.result();
   } finally {
-    await setMark(client, node, false);
+    await setMark(services.client, node, false);
   }
 }
 
 class EvacuationRun {
-  readonly #services: Services;
-  readonly #client: ApiClient;
+  readonly #services: ComponentContext;
   readonly #node: string;
   readonly #caller: Caller;
   readonly #formerVolumes = new Set<string>();
   readonly #obstacles = new Map<string, string>();
   #shown = { text: '', sinceMilliseconds: 0 };
 
-  constructor(services: Services, client: ApiClient, node: string, caller: Caller) {
+  constructor(services: ComponentContext, node: string, caller: Caller) {
     this.#services = services;
-    this.#client = client;
     this.#node = node;
     this.#caller = caller;
   }
@@ -83,13 +79,13 @@ class EvacuationRun {
       open.filter((one) => one.kind === kind),
     )[0];
     if (step === undefined) return true;
-    await setMark(this.#client, this.#node, true);
+    await setMark(this.#services.client, this.#node, true);
     if (step.kind === 'move') await this.#move(step);
     else if (step.kind === 'wait') this.#show(step.title, step.text);
     else if (step.kind === 'evict')
       this.#show(
         step.title,
-        (await evictTogether(this.#client, step.pods)) ?? `The pods of ${step.title} are moving.`,
+        (await evictTogether(this.#services.client, step.pods)) ?? `The pods of ${step.title} are moving.`,
       );
     return false;
   }
@@ -106,7 +102,8 @@ class EvacuationRun {
     const kinds = ['nodes', 'pods', 'persistentVolumeClaims', 'persistentVolumes'] as const;
     const [nodes = [], pods = [], claims = [], volumes = []] = await Promise.all(
       kinds.map(
-        async (kind) => (await this.#client.list<unknown>({ ...resources[kind], namespace: '' })).items,
+        async (kind) =>
+          (await this.#services.client.list<unknown>({ ...resources[kind], namespace: '' })).items,
       ),
     );
     for (const volume of volumes)
@@ -154,8 +151,8 @@ async function setMark(client: ApiClient, name: string, isWanted: boolean): Prom
   const node = await client.find(ref);
   if (node === null || isEvacuating(node) === isWanted) return;
   const isOwn = isWanted
-    ? !isSet(node, 'spec', 'unschedulable')
-    : stringAt(node, 'metadata', 'annotations', evacuationAnnotation) === 'cordoned';
+    ? !node.spec?.unschedulable
+    : annotationOf(node, evacuationAnnotation) === 'cordoned';
   const annotations = { [evacuationAnnotation]: isWanted ? (isOwn ? 'cordoned' : 'true') : null };
   const body = { metadata: { annotations }, ...(isOwn && { spec: { unschedulable: isWanted || null } }) };
   await client.patch(ref, { kind: 'merge', body });

@@ -7,12 +7,10 @@ import { askAgent } from '../../admin/client.ts';
 import { problemOf } from '../../base/problems/problem.ts';
 import { repeat } from '../../base/repeat.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
-import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import { applyConfigMap } from '../../kubernetes/client/object-records.ts';
 import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
-import type { ComponentContext, RunningComponent, Server } from '../component.ts';
+import type { ComponentContext, RunningComponent, Term } from '../component.ts';
 import { formatSightings, parseSightings } from '../problems/sightings.ts';
-import { componentClient } from '../runner/rights.ts';
 import { methods } from './methods.ts';
 import {
   judgeMember,
@@ -29,16 +27,15 @@ const defaultMinutes = 30;
 const maxNamedVolumes = 5;
 
 export function start(context: ComponentContext): RunningComponent {
-  const client = clientOf(context.server);
   return {
-    lead: (term, tracked) => void run(context, term, clientOf(tracked)),
+    lead: (term) => void run(context, term),
     methods: methods.serve({
       'node.evacuate': async (params, call) =>
-        (await import('./evacuate.ts')).evacuate(context, client, params, call),
+        (await import('./evacuate.ts')).evacuate(context, params, call),
     }),
     clusterProblems: async () => {
       if (context.members.known()?.every(({ isOnline }) => isOnline) !== false) return [];
-      const { kept = '' } = (await client.find(recordRef))?.data ?? {};
+      const { kept = '' } = (await context.client.find(recordRef))?.data ?? {};
       const lines = kept.matchAll(/^(\S+) (\S+) (.+)$/gm);
       return [...lines].map(([, id, name, volumes]) =>
         problemOf('MachineHasData', `Node ${name}`, {
@@ -50,11 +47,7 @@ export function start(context: ComponentContext): RunningComponent {
   };
 }
 
-async function run(
-  context: ComponentContext,
-  { clock, log, signal }: ControllerContext,
-  client: ApiClient,
-): Promise<void> {
+async function run(context: ComponentContext, { client, clock, log, signal }: Term): Promise<void> {
   let record: SiteRecord | null = null;
   const round = async (): Promise<void> => {
     const { expect, retireAfterMinutes = defaultMinutes } = context.config().cluster;
@@ -118,8 +111,4 @@ async function retire(
     if (mayRetire) await askAgent(context.config().admin.socket, 'node.retire', { id });
   }
   return lines.join('\n');
-}
-
-function clientOf(server: Server): ApiClient {
-  return componentClient(server, 'trivet-retirement/1');
 }

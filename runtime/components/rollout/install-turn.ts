@@ -36,21 +36,14 @@ const keepMilliseconds = 2 * 3_600_000;
  */
 const maxPatchFailures = 2;
 
-export interface Installer {
-  readonly directory: string;
-  readonly holds: () => string | null;
-  readonly install: (turn: Turn, state: RolloutState) => Promise<void>;
-  readonly tidy: (turn: Turn | null) => void;
-}
-
-export function openInstaller(options: InstallerOptions): Installer {
+export function openInstaller(options: InstallerOptions) {
   const directory = path.join(options.dataDirectory, 'updates');
   /** How often each patch has failed, by its SHA-256. */
   const patchFailures = new Map<string, number>();
   return {
     directory,
     holds: () => completeDownload(directory),
-    install: async (turn, state) => {
+    install: async (turn: Turn, state: RolloutState) => {
       const { file, patch } = turn;
       const failures = patch === null ? 0 : (patchFailures.get(patch.sha256) ?? 0);
       const chosen = patch === null || failures >= maxPatchFailures ? file : patch;
@@ -62,7 +55,7 @@ export function openInstaller(options: InstallerOptions): Installer {
         throw error;
       }
     },
-    tidy: (turn) => {
+    tidy: (turn: Turn | null) => {
       if (turn === null) removeOldDownloads(directory, keepMilliseconds);
     },
   };

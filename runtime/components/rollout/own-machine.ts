@@ -4,15 +4,15 @@
  */
 
 import { backoff } from '../../base/backoff.ts';
-import { type Clock, pause } from '../../base/clock.ts';
-import type { Log } from '../../base/logging/log.ts';
+import { pause } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { heldFile, previousSystemFacts } from '../../base/previous-version.ts';
 import { repeat, Trigger } from '../../base/repeat.ts';
-import type { ApiClient } from '../../kubernetes/client/api-client.ts';
-import { resources } from '../../kubernetes/client/object-ref.ts';
+import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import { awaitContacts, noContacts } from '../../machine/updates/contacts.ts';
 import type { SlotStep } from '../../machine/updates/offered-update.ts';
+import { annotate } from '../annotate.ts';
+import type { ComponentContext } from '../component.ts';
 import { requestedPause } from '../downloads/download-error.ts';
 import {
   factsOf,
@@ -30,12 +30,8 @@ import { followState, minPauseMilliseconds } from './state-changes.ts';
 import { readStored } from './stored-state.ts';
 import type { Return } from './turn.ts';
 
-export interface OwnMachineOptions {
-  readonly client: ApiClient;
-  readonly clock: Clock;
-  readonly log: Log;
-  /** The name of this machine's Node; null while the machine is not a member. */
-  readonly nodeName: () => string | null;
+export interface OwnMachineOptions
+  extends Pick<ComponentContext, 'client' | 'clock' | 'log' | 'signal' | 'nodeName'> {
   readonly machine: Omit<UpdatedMachine, 'image' | 'directory' | 'readSource' | 'openCopy'>;
   /** The update source that the image names; null if it names none. */
   readonly source: SourceFacts | null;
@@ -56,30 +52,19 @@ const contactSeconds = 120;
 const firstRetryMilliseconds = 60_000;
 const maxRetryMilliseconds = 1_800_000;
 
-export function startOwnMachine(options: OwnMachineOptions): {
-  readonly stop: () => void;
-  readonly publish: () => Promise<void>;
-  /** The SHA-256 of this machine's copy that the current turn installs; null if there is none. */
-  readonly askedCopy: () => string | null;
-} {
-  const stopping = new AbortController();
-  const machine = new OwnMachine(options, stopping.signal);
+export function startOwnMachine(options: OwnMachineOptions): OwnMachine {
+  const machine = new OwnMachine(options);
   // A machine without an image of Trivet is never updated.
-  if (options.machine.readSystem() !== null) void keepUp(machine, options, stopping.signal);
-  return {
-    stop: () => stopping.abort(),
-    publish: () => machine.publish(),
-    askedCopy: () => machine.askedCopy,
-  };
+  if (options.machine.readSystem() !== null) void keepUp(machine, options);
+  return machine;
 }
 
-async function keepUp(machine: OwnMachine, options: OwnMachineOptions, signal: AbortSignal): Promise<void> {
-  const { client, clock, log } = options;
+async function keepUp(machine: OwnMachine, options: OwnMachineOptions): Promise<void> {
   const failure = 'the state of the updates cannot be read now';
   const pauses = { minPauseMilliseconds, everyMilliseconds: restMilliseconds };
   const changes = new Trigger();
-  void followState(client, { clock, log, signal }, changes.fire);
-  await repeat({ clock, log, signal, watches: [changes], ...pauses, failure }, async () => {
+  void followState(options, changes.fire);
+  await repeat({ ...options, watches: [changes], ...pauses, failure }, async () => {
     const isBusy = await machine.step().catch((error: unknown) => {
       machine.publishAgain();
       throw error;
@@ -89,7 +74,7 @@ async function keepUp(machine: OwnMachine, options: OwnMachineOptions, signal: A
 }
 
 /** Whether this version reaches a contact for whose loss the machine has fallen back. */
-async function regainsContact({ machine, clock }: OwnMachineOptions, signal: AbortSignal): Promise<boolean> {
+async function regainsContact({ machine, clock, signal }: OwnMachineOptions): Promise<boolean> {
   const failure = machine.readSystem()?.other?.failure;
   if (failure?.kind !== 'noContact') return false;
   const now = (): number => (signal.aborted ? Infinity : clock.now() / 1_000);
@@ -103,7 +88,6 @@ async function regainsContact({ machine, clock }: OwnMachineOptions, signal: Abo
 
 class OwnMachine {
   readonly #options: OwnMachineOptions;
-  readonly #signal: AbortSignal;
   readonly #hasRegained: Promise<boolean>;
   /** The system facts (see `system-facts.ts`) that were last written to the Node. */
   #published = '';
@@ -114,12 +98,12 @@ class OwnMachine {
   #stoppedUntilMilliseconds = -Infinity;
   #restartAtMilliseconds: number | null = null;
   #noReturn: SystemFacts['noReturn'];
+  /** The SHA-256 of this machine's copy that the current turn installs; null if there is none. */
   askedCopy: string | null = null;
 
-  constructor(options: OwnMachineOptions, signal: AbortSignal) {
+  constructor(options: OwnMachineOptions) {
     this.#options = options;
-    this.#signal = signal;
-    this.#hasRegained = regainsContact(options, signal);
+    this.#hasRegained = regainsContact(options);
   }
 
   /** Returns whether this machine is being updated. */
@@ -131,7 +115,7 @@ class OwnMachine {
     await this.publish();
     const state = (await readStored(client))?.state;
     const system = machine.readSystem();
-    if (state === undefined || system === null || this.#signal.aborted) return false;
+    if (state === undefined || system === null || this.#options.signal.aborted) return false;
     const { turn, returning, offered } = state;
     if (offered === null) machine.tidy(turn);
     const asked = turn?.phase === 'install' ? turn.file.sha256 : null;
@@ -239,7 +223,7 @@ class OwnMachine {
     const hasRegained = await this.#hasRegained;
     const name = nodeName();
     const system = machine.readSystem();
-    if (system === null || name === null || this.#signal.aborted) return;
+    if (system === null || name === null || this.#options.signal.aborted) return;
     const facts: SystemFacts = factsOf(system, {
       fallback: fallbackOf(system.other, hasRegained),
       problem: this.#problem,
@@ -253,9 +237,7 @@ class OwnMachine {
     });
     const text = systemFactsRecord.encode({ ...facts, ...previousSystemFacts });
     if (text === this.#published) return;
-    const ref = { ...resources.nodes, namespace: '', name };
-    const body = { metadata: { annotations: { [systemAnnotation]: text } } };
-    await this.#options.client.patch(ref, { kind: 'merge', body });
+    await annotate(this.#options.client, refIn(resources.nodes, { name }), { [systemAnnotation]: text });
     this.#published = text;
   }
 }

@@ -6,7 +6,6 @@ import { writeFileSync } from '../../base/host/files.ts';
 import { connect } from '../../base/host/sockets.ts';
 import { packageDirectory } from '../../base/package-version.ts';
 import { protocol } from '../../base/protocol.ts';
-import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { openOwnCopy, ownCopies } from '../../machine/updates/copies/open-copy.ts';
 import { featureFormats } from '../../machine/updates/data-formats.ts';
@@ -23,8 +22,8 @@ import { probeContacts } from './probe-contacts.ts';
 import { openFromAny } from './shared-update.ts';
 import { readSource } from './source.ts';
 
-export function realMachine(context: ComponentContext, client: ApiClient): UpdatedMachine {
-  const { server, config, members, nodeName, status, clock, log } = context;
+export function realMachine(context: ComponentContext): UpdatedMachine {
+  const { server, client, config, members, nodeName, status, clock, log } = context;
   const { admin, dataDirectory, base } = config();
   const image = readImageFactsIfValid();
   const socket = path.join(path.dirname(admin.socket), 'update.sock');

@@ -18,6 +18,7 @@ import {
 } from '../../kubernetes/controllers/replica-sets/plan-replica-set.ts';
 import { canMove } from '../../kubernetes/controllers/taints/can-move.ts';
 import { localProvisioner, provisionerAnnotation } from '../../kubernetes/controllers/volumes/local-class.ts';
+import { annotate } from '../annotate.ts';
 import {
   cordonAnnotation,
   isDraining,
@@ -94,7 +95,9 @@ function allowsSurge(deployment: ObjectLike<Deployment> | null): boolean {
 
 /** Returns why a pod was not evicted; null if no eviction was refused. */
 export async function movePods(client: ApiClient, plan: DrainPlan): Promise<string | null> {
-  for (const pod of plan.surge) if (!isReplacedFirst(pod)) await markPod(client, pod, 'true');
+  for (const pod of plan.surge)
+    if (!isReplacedFirst(pod))
+      await annotate(client, refIn(resources.pods, pod.metadata), { [replaceFirstAnnotation]: 'true' });
   let refusal: string | null = null;
   for (const pod of plan.evict) refusal = (await evict(client, pod)) ?? refusal;
   for (const group of plan.together) refusal = (await evictTogether(client, group)) ?? refusal;
@@ -103,12 +106,9 @@ export async function movePods(client: ApiClient, plan: DrainPlan): Promise<stri
 
 /** Takes back the additional pods of a drain that has ended early. */
 export async function endSurges(client: ApiClient, pods: readonly PodObject[]): Promise<void> {
-  for (const pod of pods) if (isReplacedFirst(pod) && isActive(pod)) await markPod(client, pod, null);
-}
-
-function markPod(client: ApiClient, pod: PodObject, value: string | null): Promise<unknown> {
-  const body = { metadata: { annotations: { [replaceFirstAnnotation]: value } } };
-  return client.patch(refIn(resources.pods, pod.metadata), { kind: 'merge', body });
+  for (const pod of pods)
+    if (isReplacedFirst(pod) && isActive(pod))
+      await annotate(client, refIn(resources.pods, pod.metadata), { [replaceFirstAnnotation]: null });
 }
 
 /** A node that an operator has cordoned is left alone. */

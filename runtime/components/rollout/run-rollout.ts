@@ -9,11 +9,10 @@ import { messageOf } from '../../base/message-of.ts';
 import { repeat, Trigger } from '../../base/repeat.ts';
 import { compareVersions } from '../../base/version-order.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import type { ApiClient } from '../../kubernetes/client/api-client.ts';
-import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import type { ChannelIndex } from '../../machine/updates/source/channel-index.ts';
 import type { NamedSite } from '../../machine/updates/source/choose-update.ts';
+import type { Term } from '../component.ts';
 import { requestedPause } from '../downloads/download-error.ts';
 import { imageInventory } from '../manifests/apply/inventory.ts';
 import { requestIn, sendRequest, trialRef, verdictsIn } from '../manifests/state/verdicts.ts';
@@ -50,8 +49,6 @@ export interface RolloutOptions {
   readonly health: ReadCountedHealth;
   /** When this node's agent has started. */
   readonly startedAtMilliseconds: number;
-  /** A client with all permissions, because a drain may evict the pods of every namespace. */
-  readonly client: ApiClient;
 }
 
 const busyMilliseconds = 5_000;
@@ -62,18 +59,17 @@ const readMilliseconds = 3_600_000;
 const retryMilliseconds = 300_000;
 
 /** Runs until `context.signal` aborts. */
-export async function runRollout(context: ControllerContext, options: RolloutOptions): Promise<void> {
-  const { signal, clock, log } = context;
+export async function runRollout(context: Term, options: RolloutOptions): Promise<void> {
   const rollout = new Rollout(context, options);
   const pauses = { minPauseMilliseconds, everyMilliseconds: busyMilliseconds };
   const failure = 'the update of the cluster waits for the next attempt';
-  await repeat({ clock, log, signal, watches: [rollout.changes], ...pauses, failure }, async () =>
+  await repeat({ ...context, watches: [rollout.changes], ...pauses, failure }, async () =>
     (await rollout.step()) ? busyMilliseconds : restMilliseconds,
   );
 }
 
 class Rollout {
-  readonly #context: ControllerContext;
+  readonly #context: Term;
   readonly #options: RolloutOptions;
   #index: ChannelIndex | null = null;
   /** The changes that the last read of the source has made to the state. */
@@ -94,21 +90,20 @@ class Rollout {
   #following: Promise<void> | null = null;
   readonly changes = new Trigger();
 
-  constructor(context: ControllerContext, options: RolloutOptions) {
+  constructor(context: Term, options: RolloutOptions) {
     this.#context = context;
     this.#options = options;
   }
 
   /** Returns whether a machine is being updated. */
   async step(): Promise<boolean> {
-    const { informers, clock } = this.#context;
-    const { client, health } = this.#options;
+    const { informers, client, clock } = this.#context;
     const nodes = informers.of(resources.nodes);
     await nodes.synced;
     const systems = nodes.lister.all().flatMap((node) => factsIn(node) ?? []);
     const stored = systems.length === 0 ? null : await readStored(client);
     if (stored === null) return false;
-    this.#following ??= followState(client, this.#context, this.changes.fire);
+    this.#following ??= followState(this.#context, this.changes.fire);
     const source = newestSource(systems);
     const known = source?.hasCredentials ? forSource(stored.state, source) : stored.state;
     // The step that has read the index may have failed before its write.
@@ -122,7 +117,7 @@ class Rollout {
     if (idle === null) return true;
     // Reading the health asks all nodes, so it is done only for a turn or return. It can take seconds.
     const isBusy = departureOf(state) !== null || departureOf(planRollout(idle).state) !== null;
-    const problems = isBusy ? await health(trial) : { health: null };
+    const problems = isBusy ? await this.#options.health(trial) : { health: null };
     const look = isBusy ? await this.#observe(state, source, trial) : idle;
     if (look === null) return true;
     const observation = this.#stopwatch.measure({ ...look, ...problems }, clock.now());
@@ -185,8 +180,7 @@ class Rollout {
   }
 
   async #move(plan: RolloutPlan, drain: DrainPlan | null): Promise<void> {
-    const { informers } = this.#context;
-    const { client } = this.#options;
+    const { informers, client } = this.#context;
     const departure = departureOf(plan.state);
     for (const name of plan.uncordon) await uncordon(client, name);
     this.#refusal = null;
@@ -198,7 +192,7 @@ class Rollout {
   }
 
   async #write(stored: StoredState, next: Pick<StoredState, 'state' | 'text' | 'problem'>): Promise<void> {
-    await writeStored(this.#options.client, stored, next);
+    await writeStored(this.#context.client, stored, next);
     const [before, now] = [departureOf(stored.state), departureOf(next.state)];
     if (now?.phase !== before?.phase || now?.node !== before?.node) this.#context.log.info(next.text);
   }

@@ -7,7 +7,6 @@ import { messageOf } from '../../base/message-of.ts';
 import type { LiveConfig } from '../../config/live-config.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
-import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
 import type { ImageFacts } from '../../machine/updates/device.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
 import { fleetSiteOf } from '../fleet/declaration.ts';
@@ -29,7 +28,8 @@ import { wholeUrl } from './source-credentials.ts';
 import { changeStored } from './stored-state.ts';
 import { Upload } from './upload.ts';
 
-const userAgent = 'trivet-updates/1';
+export const userAgent = 'trivet-updates/1';
+
 const minuteMilliseconds = 60_000;
 
 interface RestartSite {
@@ -40,16 +40,12 @@ interface RestartSite {
 }
 
 export function start(context: ComponentContext): RunningComponent {
-  return startRollout(
-    context,
-    realMachine(context, clientAs({ server: context.server, userAgent }, masterUser)),
-  );
+  return startRollout(context, realMachine(context));
 }
 
 export function startRollout(context: ComponentContext, machine: UpdatedMachine): RunningComponent {
-  const { server, config, members, nodeName, clock, log } = context;
+  const { client, config, members, nodeName, clock } = context;
   const { image, directory, readSource } = machine;
-  const client = clientAs({ server, userAgent }, masterUser);
   const source = sourceOf(image);
   const startedAtMilliseconds = clock.now();
   const site = (): RestartSite => {
@@ -58,16 +54,13 @@ export function startRollout(context: ComponentContext, machine: UpdatedMachine)
     return { client, node, members: cluster.members, rules: settingsOf(config()).rules };
   };
   const own = startOwnMachine({
-    client,
-    clock,
-    log,
-    nodeName,
+    ...context,
     machine,
     source,
     isWitness: config().node.witness,
     findLoss: async () => findLoss(await readMachines(client, site().members), site().node),
   });
-  const upload = new Upload({ client, image, directory, publish: own.publish });
+  const upload = new Upload({ client, image, directory, publish: () => own.publish() });
   const ownUrl = async (): Promise<string> => source?.url ?? '';
   const askUrl = (node: string): Promise<string> =>
     node === nodeName()
@@ -75,13 +68,12 @@ export function startRollout(context: ComponentContext, machine: UpdatedMachine)
       : rolloutCalls.send(context, node, 'updates.source', {}, timeoutSignal(minuteMilliseconds));
   return {
     calls: rolloutCalls.serve({ 'updates.source': ownUrl }),
-    lead: (term, tracked) =>
+    lead: (term) =>
       void runRollout(term, {
         cluster: members.cluster,
         health: followCountedHealth(context, term),
         startedAtMilliseconds,
         settings: () => settingsOf(config()),
-        client: clientAs({ server: tracked, userAgent }, masterUser),
         read: async (published, { roots, indexNumber }) => {
           const nodes = term.informers.of(resources.nodes).lister.all();
           const url = published.hasCredentials ? await wholeUrl(published, nodes, askUrl) : published.url;
@@ -104,9 +96,8 @@ export function startRollout(context: ComponentContext, machine: UpdatedMachine)
     clusterProblems: async () => (image === null ? [] : await readProblems(client)),
     pages: {
       updates: (name, query) =>
-        serveCopy(machine, own.askedCopy(), name, query) ?? serveSharedUpdate(directory, name, query),
+        serveCopy(machine, own.askedCopy, name, query) ?? serveSharedUpdate(directory, name, query),
     },
-    stop: own.stop,
   };
 }
 

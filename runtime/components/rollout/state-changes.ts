@@ -1,8 +1,6 @@
 /** Announces the changes of the rollout's stored state. */
-import type { Clock } from '../../base/clock.ts';
-import type { Log } from '../../base/logging/log.ts';
 import { repeat } from '../../base/repeat.ts';
-import type { ApiClient } from '../../kubernetes/client/api-client.ts';
+import type { Term } from '../component.ts';
 import { stateRef } from './stored-state.ts';
 
 /** Even a state that changes all the time leaves this pause, in which informers catch up too. */
@@ -10,8 +8,7 @@ export const minPauseMilliseconds = 1_000;
 const reopenMilliseconds = 15_000;
 
 export function followState(
-  client: ApiClient,
-  { clock, log, signal }: { readonly clock: Clock; readonly log: Log; readonly signal: AbortSignal },
+  { client, clock, log, signal }: Pick<Term, 'client' | 'clock' | 'log' | 'signal'>,
   onChange: () => void,
 ): Promise<void> {
   const { name, ...configMaps } = stateRef;

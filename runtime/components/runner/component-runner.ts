@@ -27,7 +27,7 @@ import { type Run, Supervisor } from './supervisor.ts';
 /** Calls `lead` whenever this node gets the lease with this name. Resolves after `signal` has aborted. */
 export type Elect = (
   name: string,
-  lead: NonNullable<RunningComponent['lead']>,
+  lead: (context: ControllerContext, server: Server) => void,
   signal: AbortSignal,
 ) => Promise<void>;
 
@@ -200,12 +200,14 @@ export class ComponentRunner {
       if (signal.aborted || !used.has(name)) used.set(name, this.#use(name, run));
       return used.get(name) as Promise<UsableComponents[typeof name]>;
     };
+    const limited = rights.server(scope.server(server));
     const running = await code.start({
       ...this.#services,
       signal,
       guard,
       configChanges: { listen: (listener, until) => this.#configChanges.listen(guard(listener), until) },
-      server: rights.server(scope.server(server)),
+      server: limited,
+      client: rights.client(limited),
       members: { ...members, listen: (listener) => members.listen(guard(listener)) },
       use,
     });

@@ -20,7 +20,7 @@ import type { ControllerContext } from '../../kubernetes/client/controller-conte
 import type { Informers, Part } from '../../kubernetes/client/machinery/informers.ts';
 import { pathOf, type Resource } from '../../kubernetes/client/object-ref.ts';
 import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
-import type { AddonRights, ComponentModule, NodeServices, Server } from '../component.ts';
+import type { AddonRights, ComponentModule, NodeServices, Server, Term } from '../component.ts';
 
 /** The client has the rights of the component to which the runner has given `server`. */
 export function componentClient(server: Server, userAgent: string): ApiClient {
@@ -35,15 +35,17 @@ export function secretsNamed(...names: readonly (string | null | undefined)[]): 
 
 export class RightsGuard {
   readonly #name: string;
+  readonly #userAgent: string;
   readonly #log: Log;
   readonly #rights: (() => AddonRights) | undefined;
 
   constructor(
     name: string,
-    { rights }: Pick<ComponentModule, 'rights'>,
+    { rights, userAgent = `trivet-${name}/1` }: Pick<ComponentModule, 'rights' | 'userAgent'>,
     { config, log }: Pick<NodeServices, 'config' | 'log'>,
   ) {
     this.#name = name;
+    this.#userAgent = userAgent;
     this.#log = log;
     this.#rights = rights && derived(() => [config()], rights);
   }
@@ -62,10 +64,15 @@ export class RightsGuard {
     };
   }
 
+  /** `server` must be limited already. */
+  client(server: Server): ApiClient {
+    return componentClient(server, this.#userAgent);
+  }
+
   /** Limits the clients and informers of a leader. `server` must be limited already. */
-  term(context: ControllerContext, server: Server): ControllerContext {
-    if (this.#rights === undefined) return context;
-    const client = componentClient(server, `trivet-${this.#name}/1`);
+  term(context: ControllerContext, server: Server): Term {
+    const client = this.client(server);
+    if (this.#rights === undefined) return { ...context, client };
     const of: Informers['of'] = <Type>(resource: Resource<Type>, part?: Part) => {
       const namespace = /^metadata\.namespace=([\w-]+)$/.exec(part?.fieldSelector ?? '')?.[1] ?? '';
       const path = pathOf(resource, { namespace });
@@ -74,7 +81,7 @@ export class RightsGuard {
       if (!info || !this.#allows(attributesOf(masterUser, info, query))) throw this.#refusal(`watch ${path}`);
       return context.informers.of(resource, part);
     };
-    return { ...context, informers: { of }, manager: client, clientOf: () => client };
+    return { ...context, client, informers: { of }, manager: client, clientOf: () => client };
   }
 
   #allows(asked: Attributes): boolean {

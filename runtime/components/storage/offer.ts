@@ -3,7 +3,8 @@
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { isWitnessNode } from '../../kubernetes/api/witness-node.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
-import { resources } from '../../kubernetes/client/object-ref.ts';
+import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
+import { annotate } from '../annotate.ts';
 import { factsIn } from '../nodes/system-facts.ts';
 import { mebibyte } from './volume-object.ts';
 
@@ -24,6 +25,5 @@ export function needsNewOffer(node: ApiObject, bytes: number | null): boolean {
 }
 
 export async function writeOffer(client: ApiClient, name: string, bytes: number | null): Promise<void> {
-  const body = { metadata: { annotations: { [offerAnnotation]: bytes?.toString() ?? null } } };
-  await client.patch({ ...resources.nodes, namespace: '', name }, { kind: 'merge', body });
+  await annotate(client, refIn(resources.nodes, { name }), { [offerAnnotation]: bytes?.toString() ?? null });
 }

@@ -5,12 +5,12 @@ import { problemIf } from '../../base/problems/problem.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { perform } from '../../kubernetes/client/writes.ts';
 import { replicatedProvisioner } from '../../kubernetes/controllers/volumes/replicated-class.ts';
-import type { ComponentContext, NodeServices, RunningComponent } from '../component.ts';
+import type { CleanUpContext, ComponentContext, RunningComponent } from '../component.ts';
 import { acceptCopy } from './accept.ts';
 import { storageCalls } from './calls.ts';
 import { compareCopies } from './compare.ts';
 import { methods } from './methods.ts';
-import { clientOf, readVolumeProblems } from './node/start.ts';
+import { readVolumeProblems } from './node/start.ts';
 import { offerOf, writeOffer } from './offer.ts';
 import { ownClass } from './own-class.ts';
 
@@ -19,9 +19,8 @@ export { rights } from './rights.ts';
 const classRef = { ...resources.storageClasses, namespace: '', name: 'replicated' };
 
 export async function start(context: ComponentContext): Promise<RunningComponent> {
-  const { use, server, serving, members, config, credentials } = context;
+  const { use, client, serving, members, config, credentials } = context;
   const { waitsFor } = await use('replicated-volumes');
-  const client = clientOf(server);
   return {
     waitsFor,
     details: () => [`StorageClass: replicated${isLocalNode ? ', with one copy on local nodes' : ''}`],
@@ -57,8 +56,7 @@ export async function start(context: ComponentContext): Promise<RunningComponent
 }
 
 /** Existing volumes keep working. They end with their claims. */
-export async function cleanUp({ server }: NodeServices): Promise<void> {
-  const client = clientOf(server);
+export async function cleanUp({ client }: CleanUpContext): Promise<void> {
   if ((await client.find(classRef))?.provisioner === ownClass.provisioner)
     await perform(client, { kind: 'remove', ref: classRef });
   for (const node of (await client.list({ ...resources.nodes, namespace: '' })).items)

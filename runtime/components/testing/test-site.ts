@@ -13,7 +13,6 @@ import { protocol } from '../../base/protocol.ts';
 import { Trigger } from '../../base/repeat.ts';
 import { type LiveConfig, liveConfig } from '../../config/live-config.ts';
 import { configSchema } from '../../config/schema.ts';
-import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { masterUser, openContext } from '../../kubernetes/client/open-context.ts';
 import {
@@ -23,9 +22,10 @@ import {
   runWorkloads,
 } from '../../kubernetes/controllers/testing/open-cluster.ts';
 import { openVirtualCluster } from '../../kubernetes/controllers/testing/virtual-time.ts';
-import type { ComponentContext, RunningComponent, Server } from '../component.ts';
+import type { ComponentContext, RunningComponent, Server, Term } from '../component.ts';
 import type { FollowedMembers } from '../nodes/members.ts';
 import { answerCall } from '../runner/node-calls.ts';
+import { componentClient } from '../runner/rights.ts';
 
 export interface SiteOptions {
   /** Virtual time passes only in `until` of `virtual-time.ts`. */
@@ -78,13 +78,18 @@ export async function openTestSite(t: Test, options: SiteOptions = {}) {
     hasLeader: true,
     stop: () => ending.abort(),
     /** Begins a leader's term. The term knows only what is in the API, as after a power cut. */
-    openTerm(): ControllerContext & { readonly end: () => void } {
+    openTerm(): Term & { readonly end: () => void } {
       const term = new AbortController();
       const signal = AbortSignal.any([ending.signal, term.signal]);
       // Without the controllers, the API has no roles for a term's clients.
       const asMaster: Server = { handleAs: (_user, request) => handleAs(masterUser, request) };
       const server = options.hasControllers ? shared.server : asMaster;
-      return { ...openContext({ ...shared, server, signal, random: Math.random }), end: () => term.abort() };
+      const client = componentClient(server, 'trivet-test/1');
+      return {
+        ...openContext({ ...shared, server, signal, random: Math.random }),
+        client,
+        end: () => term.abort(),
+      };
     },
   };
   return Object.assign(site, {
@@ -146,12 +151,16 @@ export class TestNode {
     const lacking = (part: string) => (): never => {
       throw new Error(`The test site has no ${part}: pass one to context().`);
     };
+    const own: Server = {
+      handleAs: (...words) => (this.obstacle ? new Promise(() => {}) : server.handleAs(...words)),
+    };
     return {
       store,
       clock,
       log,
       signal,
-      server: { handleAs: (...words) => (this.obstacle ? new Promise(() => {}) : server.handleAs(...words)) },
+      server: own,
+      client: componentClient(replaced.server ?? own, 'trivet-test/1'),
       serving: {
         lost: signal,
         get obstacle() {

@@ -6,7 +6,6 @@ import { problemOf, thisNode } from '../../base/problems/problem.ts';
 import { repeat } from '../../base/repeat.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
-import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
 import { isExternal } from '../../kubernetes/controllers/volumes/external-volumes.ts';
 import { defaultTrashDays, trashKeeper } from '../../kubernetes/node/volumes/empty-trash.ts';
 import { mountedDisks } from '../../kubernetes/node/volumes/volume-data.ts';
@@ -21,7 +20,7 @@ import { noticeReleased } from './released-volumes.ts';
 const roundMilliseconds = 2_000;
 
 export function start(context: ComponentContext): RunningComponent {
-  const { runningNode, nodeName, clock } = context;
+  const { runningNode, nodeName, client, clock } = context;
   const node = diskNodeOf(context);
   // The container engine starts only after the disks.
   const keeper = new DiskKeeper(node, () => nodeName() !== null && !runningNode()?.problem());
@@ -42,7 +41,6 @@ export function start(context: ComponentContext): RunningComponent {
     calls: { ...keeper.calls, ...offerCalls.serve({ 'volumes.mayOffer': async () => mayOffer(context) }) },
     problems: () => keeper.warnings().map((text) => problemOf('UnclaimedData', thisNode, text)),
     clusterProblems: async () => {
-      const { client } = node();
       const { items } = await client.list({ ...resources.persistentVolumes, namespace: '' });
       const ofDrivers = (await hasDrivers(client))
         ? await (await import('./driver-problems.ts')).readDriverProblems(client)
@@ -70,8 +68,7 @@ async function hasDrivers(client: ApiClient): Promise<boolean> {
 }
 
 function diskNodeOf(context: ComponentContext): () => DiskNode {
-  const { config, server, serving, members, clock, log, signal } = context;
-  const client = clientAs({ server, userAgent: 'trivet-volumes/1' }, masterUser);
+  const { config, client, serving, members, clock, log, signal } = context;
   return () => ({
     name: context.nodeName() ?? '',
     clusterName: config().cluster.name,

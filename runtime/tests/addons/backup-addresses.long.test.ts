@@ -99,8 +99,8 @@ t.test('a changed key of the bucket is tried before the next backup', options, a
       find: async () => ({ metadata: {}, data }),
       patch: async (_ref: unknown, { body }: { body: { data: object } }) => Object.assign(data, body.data),
     },
-  } as never;
-  void new BackupLeader(site, stop.signal).followSchedule();
+  };
+  void new BackupLeader({ ...site, signal: stop.signal } as never).followSchedule();
   t.teardown(() => stop.abort());
   for (const [key, expected] of [
     ['mistyped', /refuses the key/],
@@ -110,7 +110,7 @@ t.test('a changed key of the bucket is tried before the next backup', options, a
     data.AWS_SECRET_ACCESS_KEY = btoa(key);
     await until(`the status shows ${expected}`, async () => {
       await clock.advance(20_000);
-      return expected.test(warningsOf(JSON.parse(data.record), scheduleOf(site), clock.wallNow()).join());
+      return expected.test(warningsOf(JSON.parse(data.record), scheduleOf(site as never), clock.wallNow()).join());
     });
     t.pass(String(expected));
   }

@@ -2,7 +2,6 @@
 
 import { hash } from 'node:crypto';
 import path from 'node:path';
-import { oneAtATime } from '../../../../runtime/components/backup/site.ts';
 import { withStandIns } from '../../../../runtime/components/manifests/apply/generated/declarations.ts';
 import { formsOf } from '../../../../runtime/components/manifests/objects/forms.ts';
 import { applyDefaults } from '../../../../runtime/components/manifests/read/defaults/apply-defaults.ts';
@@ -14,6 +13,7 @@ import type {
 import { addonsSchema } from '../../../../runtime/config/addons/schema.ts';
 import { YamlFaultsError } from '../../../../runtime/config/yaml-faults.ts';
 import { booleanAt, stringAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
+import { Semaphore } from '../../../../runtime/kubernetes/node/pods/semaphore.ts';
 import { BuildError } from '../../../base/build-error.ts';
 import { siteOf } from '../../../builder/application/compose/needed-addons.ts';
 import type { Site } from '../../../builder/application/consistency/application.ts';
@@ -67,7 +67,7 @@ export class SiteRenderer implements Disposable {
   readonly #imagesFor: ReturnType<typeof openImageChoice>;
   readonly #pins: Pins;
   /** The served version of Kubernetes is global, so sites take turns. */
-  readonly #inTurn = oneAtATime();
+  readonly #turns = new Semaphore(1);
   /** By the version of Kubernetes. */
   #dryApi: Promise<DryApi | null> | undefined;
   /** Hashes of the objects, and of the whole applications, that have been checked. */
@@ -86,7 +86,7 @@ export class SiteRenderer implements Disposable {
 
   /** Gives the same result each time. Rejects with a `BuildError` that names the site. */
   contentOf(site: SiteEntry): Promise<Content> {
-    return this.#inTurn(async () => {
+    return this.#turns.take(async () => {
       try {
         return await this.#render(site);
       } catch (error) {

@@ -1,19 +1,16 @@
 /** Serves an addon over HTTPS on this node, with a certificate for all of the node's names. */
 
 import { isIP } from 'node:net';
-import path from 'node:path';
 import { problemIf } from '../../../base/problems/problem.ts';
 import { listedProblems } from '../../../base/problems/sentences.ts';
 import { JobThread } from '../../../base/threads/job-thread.ts';
 import { addonSettings } from '../../../config/addons/list.ts';
 import type { HttpHandler } from '../../../kubernetes/apiserver/http/exchange.ts';
-import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
-import { CopyFiles } from '../../../kubernetes/node/local-copy/copy-files.ts';
 import { parseEndpoint } from '../../../peers/address-book.ts';
 import { isClockSet } from '../../certificates/clock-is-set.ts';
 import type * as signing from '../../certificates/signing.ts';
 import type { ComponentContext, StopReason } from '../../component.ts';
-import { isCopyWanted } from '../../containers/start.ts';
+import { copyFilesOf, isCopyWanted } from '../../containers/start.ts';
 import { readPublishedAddress } from '../../site-copy/stored-objects.ts';
 import { explainTakers, followPortTakers } from '../port-takers.ts';
 import { type CertificateOptions, CertificateSource } from './certificate.ts';
@@ -21,13 +18,8 @@ import { AddonPort } from './port.ts';
 
 type Addon = CertificateOptions['addon'];
 
-export function openAddonPort(
-  addon: Addon,
-  context: ComponentContext,
-  client: ApiClient,
-  handle: HttpHandler,
-) {
-  const { source, close } = openCertificate(addon, context, client);
+export function openAddonPort(addon: Addon, context: ComponentContext, handle: HttpHandler) {
+  const { source, close } = openCertificate(addon, context);
   const port = new AddonPort({ ...context, addon }, source, handle);
   const closed = Promise.withResolvers<void>();
   void port.run().finally(closed.resolve);
@@ -50,10 +42,9 @@ export function openAddonPort(
   };
 }
 
-function openCertificate(addon: Addon, context: ComponentContext, client: ApiClient) {
-  const { config, credentials, members, clock } = context;
-  const { clusterId, privateKey } = credentials();
-  const files = new CopyFiles(path.join(config().dataDirectory, addon), `${clusterId} ${privateKey}`);
+function openCertificate(addon: Addon, context: ComponentContext) {
+  const { config, client, members, clock } = context;
+  const files = copyFilesOf(context, addon);
   const thread = new JobThread<typeof signing>({
     title: `the thread that signs the ${addon}’s certificate`,
     start: () => context.startThread('siteCertificates'),
@@ -74,12 +65,7 @@ function openCertificate(addon: Addon, context: ComponentContext, client: ApiCli
   return { source, close: (isErased: boolean) => Promise.all([thread.close(), isErased && files.erase()]) };
 }
 
-async function hostsOf({
-  config,
-  store,
-  members,
-  credentials,
-}: ComponentContext): Promise<readonly string[]> {
+async function hostsOf({ config, store, members, credentials }: ComponentContext) {
   const { api, cluster } = config();
   const { name = cluster.name, addresses = [] } = members.member(credentials().nodeId) ?? {};
   const published = parseEndpoint(await readPublishedAddress(store, name), 0)?.host ?? [];

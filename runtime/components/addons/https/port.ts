@@ -8,11 +8,7 @@ import { type Listener, openListener } from '../../../kubernetes/apiserver/http/
 import type { ComponentContext } from '../../component.ts';
 import type { CertificateOptions, CertificateSource, PortCertificate } from './certificate.ts';
 
-type Context = Pick<
-  ComponentContext,
-  'config' | 'configChanges' | 'serving' | 'members' | 'nodeName' | 'clock' | 'signal'
-> &
-  Pick<CertificateOptions, 'addon'>;
+type Context = ComponentContext & Pick<CertificateOptions, 'addon'>;
 
 /** The memory of all connections. Above it, those of the client that holds the most are closed. */
 const budgetBytes = 16 * 1024 * 1024;

@@ -18,7 +18,7 @@ t.test('a full repository lets backups expire, unless it is damaged', async (t) 
       client: { find: async () => ({ data: { record: JSON.stringify(record) } }), patch: async () => {} },
     };
     const expire = t.captureFn(async () => {});
-    const leader = new BackupLeader(site as never, new AbortController().signal, expire);
+    const leader = new BackupLeader({ ...site, signal: new AbortController().signal } as never, expire);
     await t.rejects(leader.backUp('request'), /has no repository/);
     t.equal(expire.calls.length, damagedPacks === null ? 1 : 0);
   }
@@ -32,7 +32,7 @@ t.test('a damaged record is reported, and is not replaced', async (t) => {
     credentials: () => ({ clusterId: 'c' }),
     client: { find: async () => ({ metadata: { name: 'trivet-backup' }, data: { record: '{' } }), patch },
   };
-  const leader = new BackupLeader(site as never, new AbortController().signal, async () => {});
+  const leader = new BackupLeader({ ...site, signal: new AbortController().signal } as never, async () => {});
   await t.rejects(leader.backUp('request'), { code: 'damagedRecord' });
   t.equal(patch.calls.length, 0);
   t.match(JSON.stringify(await readClusterProblems(site as never)), /BackupFailed.*kubectl delete configmap/);

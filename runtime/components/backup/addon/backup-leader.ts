@@ -6,12 +6,13 @@ import { repeat } from '../../../base/repeat.ts';
 import { faultsOf } from '../../../cluster/backup/manifest.ts';
 import { addonSettings } from '../../../config/addons/list.ts';
 import { readSchedule, type Schedule } from '../../../kubernetes/controllers/cron-jobs/schedule.ts';
+import { Semaphore } from '../../../kubernetes/node/pods/semaphore.ts';
 import { backupPaths } from '../paths.ts';
 import { chooseBackup } from '../repository/catalog.ts';
 import { reclaimSpace } from '../repository/reclaim-space.ts';
 import { noSpace } from '../restic/output.ts';
 import { runRestic } from '../restic/run-restic.ts';
-import { type BackupContext, oneAtATime } from '../site.ts';
+import type { BackupContext } from '../site.ts';
 import { BucketCheck } from './bucket-check.ts';
 import { freeBucket, makeBackup, openForUpkeep, type Removal, removeBackups } from './make-backup.ts';
 import { readRecord, writeRecord } from './own-objects.ts';
@@ -42,18 +43,21 @@ export function occasionOf(site: BackupContext): Occasion {
 }
 
 export class BackupLeader {
-  readonly signal: AbortSignal;
-  readonly inTurn = oneAtATime();
+  readonly turns = new Semaphore(1);
   readonly #site: BackupContext;
   readonly #expire: typeof removeBackups;
   #record: RunRecord | null = null;
   #isRunning = false;
   #occupied: { readonly sentence: string; readonly address: string; readonly until: number } | null = null;
 
-  constructor(site: BackupContext, signal: AbortSignal, expire = removeBackups) {
+  /** @param site its signal aborts when this node no longer leads */
+  constructor(site: BackupContext, expire = removeBackups) {
     this.#expire = expire;
     this.#site = site;
-    this.signal = signal;
+  }
+
+  get signal(): AbortSignal {
+    return this.#site.signal;
   }
 
   details(): readonly string[] {
@@ -76,18 +80,20 @@ export class BackupLeader {
     const loop = { clock, signal: this.signal, everyMilliseconds: lookMilliseconds, waitsFirst: true };
     await repeat(loop, async () => {
       if (!members.isTimeAgreed()) return;
-      await this.inTurn(async () => {
-        const record = await this.#read();
-        const bucketProblem = await check.runIfDue(this.signal);
-        if (bucketProblem !== null && bucketProblem !== (record.bucketProblem ?? ''))
-          await this.#change({ bucketProblem });
-        const why = record.address === '' ? null : whyDue(record, scheduleOf(this.#site), clock.wallNow());
-        if (why !== null && !(await this.#waitsForOther())) await this.backUp(why);
-      }).catch((error: unknown) => log.warn({ error: messageOf(error) }, 'a backup has failed'));
+      await this.turns
+        .take(async () => {
+          const record = await this.#read();
+          const bucketProblem = await check.runIfDue();
+          if (bucketProblem !== null && bucketProblem !== (record.bucketProblem ?? ''))
+            await this.#change({ bucketProblem });
+          const why = record.address === '' ? null : whyDue(record, scheduleOf(this.#site), clock.wallNow());
+          if (why !== null && !(await this.#waitsForOther())) await this.backUp(why);
+        })
+        .catch((error: unknown) => log.warn({ error: messageOf(error) }, 'a backup has failed'));
     });
   }
 
-  /** Call this through `inTurn`. */
+  /** Call this through `turns`. */
   async backUp(why: 'schedule' | 'retry' | 'request') {
     const site = this.#site;
     const before = await this.#read();
@@ -115,7 +121,7 @@ export class BackupLeader {
       await this.#repairIndex();
       const verifier = this.#verifier();
       const made = await verifier.around(
-        () => makeBackup(site, this.signal),
+        () => makeBackup(site),
         ({ manifest }) => faultsOf(manifest).length === 0,
       );
       const faults = faultsOf(made.manifest);
@@ -139,7 +145,7 @@ export class BackupLeader {
     }
   }
 
-  /** Reads all data, and records the result. Call this through `inTurn`. */
+  /** Reads all data, and records the result. Call this through `turns`. */
   async check(): Promise<void> {
     await this.#requireOwner();
     await this.#repairIndex();
@@ -148,14 +154,14 @@ export class BackupLeader {
     if (verifier.isDamaged) throw new Error('The repository is damaged: "trivet backups run" repairs it.');
   }
 
-  /** Call this through `inTurn`. */
+  /** Call this through `turns`. */
   async delete(id: string): Promise<void> {
     await this.#requireOwner();
     const choose: Removal['choose'] = (all) => [chooseBackup(all, id)];
-    await removeBackups(this.#site, this.signal, { choose, markStaleIndex: this.#markStaleIndex });
+    await removeBackups(this.#site, { choose, markStaleIndex: this.#markStaleIndex });
   }
 
-  /** Call this through `inTurn`. */
+  /** Call this through `turns`. */
   async takeOver(): Promise<void> {
     const { isOwner } = await this.#read();
     if (!isOwner) await this.#change({ isOwner: true, ...(this.#occupied && { problem: '' }) });
@@ -182,7 +188,7 @@ export class BackupLeader {
     const site = this.#site;
     const { isOwner, address, since } = await this.#read();
     if (isOwner || !address.startsWith('s3:')) return null;
-    const { snapshots, ownIds } = await readWriters(site, this.signal);
+    const { snapshots, ownIds } = await readWriters(site);
     const found = findOccupation(snapshots, { ids: ownIds, since }, scheduleOf(site), site.clock.wallNow());
     if (found === null) await this.#change({ isOwner: true });
     return found;
@@ -192,12 +198,12 @@ export class BackupLeader {
 
   async #reclaim(): Promise<void> {
     try {
-      await reclaimSpace(() => openForUpkeep(this.#site, this.signal));
+      await reclaimSpace(() => openForUpkeep(this.#site));
       await this.#change({ hasStaleIndex: false });
     } catch (error) {
       // While the repository is damaged, a pack that looks unused may be needed for its repair.
       if (!noSpace.test(messageOf(error)) || this.#verifier().isDamaged) throw error;
-      await freeBucket(this.#site, this.signal, [], this.#markStaleIndex);
+      await freeBucket(this.#site, [], this.#markStaleIndex);
     }
   }
 
@@ -207,7 +213,7 @@ export class BackupLeader {
    */
   async #repairIndex(): Promise<void> {
     if (!this.#record?.hasStaleIndex) return;
-    await using session = await openForUpkeep(this.#site, this.signal);
+    await using session = await openForUpkeep(this.#site);
     await runRestic(session, ['repair', 'index']).catch((error: unknown) => {
       if (!noSpace.test(messageOf(error))) throw error;
       throw new Error(
@@ -224,7 +230,7 @@ export class BackupLeader {
       open: async () => {
         if (addonSettings(site.config(), 'backup').repository !== address)
           throw new Error('The address of the repository has changed: try again.');
-        return await openForUpkeep(site, this.signal);
+        return await openForUpkeep(site);
       },
       scratch: backupPaths(site.config()).scratch,
       clusterId: site.credentials().clusterId,
@@ -237,7 +243,7 @@ export class BackupLeader {
   async #tidy(): Promise<string> {
     // While the repository is damaged, an old backup may be the only good one.
     if (this.#verifier().isDamaged) return '';
-    return await this.#expire(this.#site, this.signal, { markStaleIndex: this.#markStaleIndex }).then(
+    return await this.#expire(this.#site, { markStaleIndex: this.#markStaleIndex }).then(
       () => '',
       (error: unknown) => `Old backups could not be removed. ${messageOf(error)}`,
     );

@@ -28,14 +28,14 @@ export class BucketCheck {
   }
 
   /** Resolves with the problem, with '' if the bucket works, or with null if no attempt was due. */
-  async runIfDue(signal: AbortSignal): Promise<string | null> {
+  async runIfDue(): Promise<string | null> {
     const site = this.#site;
     const { repository, credentials, region, ca } = addonSettings(site.config(), 'backup');
     if (!repository.startsWith('s3:http')) return null;
     const inputs = [repository, region, ca, await readBucketKey(site, credentials).catch(messageOf)];
     if (isDeepStrictEqual(inputs, this.#tried) && site.clock.now() < this.#retryAt) return null;
     this.#tried = inputs;
-    const problem = await tryBucket(site, signal);
+    const problem = await tryBucket(site);
     this.#failures = problem === '' ? 0 : this.#failures + 1;
     this.#retryAt =
       problem === ''
@@ -46,11 +46,11 @@ export class BucketCheck {
 }
 
 /** Only reads. A missing repository is no fault, because the next backup creates it. */
-async function tryBucket(site: BackupContext, signal: AbortSignal): Promise<string> {
+async function tryBucket(site: BackupContext): Promise<string> {
   const timeout = timeoutSignal(limitMilliseconds);
   try {
     const { repository } = await readRepository(site);
-    await using session = await openSession(site, repository, AbortSignal.any([signal, timeout]));
+    await using session = await openSession(site, repository, AbortSignal.any([site.signal, timeout]));
     await runRestic(session, ['cat', 'config', '--no-lock']);
     return '';
   } catch (error) {

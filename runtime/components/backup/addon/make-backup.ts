@@ -38,17 +38,14 @@ import { readRepository } from './own-objects.ts';
 /** restic renews a lock every five minutes. */
 const staleMilliseconds = 30 * 60_000;
 
-export async function makeBackup(
-  site: BackupContext,
-  signal: AbortSignal,
-): Promise<{ id: string; manifest: Manifest }> {
+export async function makeBackup(site: BackupContext): Promise<{ id: string; manifest: Manifest }> {
   const { repository, keyId } = await readRepository(site);
   await using stack = new AsyncDisposableStack();
-  const session = stack.use(await openSession(site, repository, signal));
+  const session = stack.use(await openSession(site, repository, site.signal));
   const snapshots = await provideRepository(session);
   await unlock(site, session);
   const operators = site.config().operators.map(({ key }) => key);
-  await writeOperatorCopies(site, repository, { operators, keyId }, signal);
+  await writeOperatorCopies(site, repository, { operators, keyId }, site.signal);
   const directory = temporaryIn(backupPaths(site.config()).scratch, stack);
   const madeAt = timeOf(site.clock.wallNow());
   const agent = stack.adopt(await connectAdmin(site.config().admin.socket), (client) => client.close());
@@ -70,7 +67,7 @@ export async function makeBackup(
     return { id: shortId(summaryOf(await runRestic(session, words, directory)).snapshot), manifest };
   };
   const beforeHooks = (saved: Manifest) => store(saved, interimTag);
-  return await store(await saveVolumes(site, () => repository, signal, { beforeHooks }));
+  return await store(await saveVolumes(site, () => repository, site.signal, { beforeHooks }));
 }
 
 /** A claim that still waits for its files from this repository is saved as those files. */
@@ -96,13 +93,14 @@ export interface Removal {
   readonly markStaleIndex: () => Promise<void>;
 }
 
-export async function removeBackups(
-  site: BackupContext,
-  signal: AbortSignal,
-  { choose, markStaleIndex }: Removal,
-): Promise<void> {
+export async function removeBackups(site: BackupContext, { choose, markStaleIndex }: Removal): Promise<void> {
   const { clusterId } = site.credentials();
-  await using session = await openSession(site, (await readRepository(site)).repository, signal, 'upkeep');
+  await using session = await openSession(
+    site,
+    (await readRepository(site)).repository,
+    site.signal,
+    'upkeep',
+  );
   const snapshots = await listSnapshots(session);
   const backups = backupsIn(snapshots);
   const removed =
@@ -114,9 +112,9 @@ export async function removeBackups(
   await runRestic(session, ['forget', ...(removed.length > 0 ? ['--prune'] : []), ...unused]).catch(
     async (error: unknown) => {
       if (!noSpace.test(messageOf(error))) throw error;
-      if (!session.isBucket) return await reclaimSpace(() => openForUpkeep(site, signal));
+      if (!session.isBucket) return await reclaimSpace(() => openForUpkeep(site));
       const own = removed.map(({ snapshot }) => snapshot).filter((id) => unused.includes(id));
-      await freeBucket(site, signal, [...new Set([...own, ...unused])], markStaleIndex);
+      await freeBucket(site, [...new Set([...own, ...unused])], markStaleIndex);
     },
   );
 }
@@ -124,21 +122,20 @@ export async function removeBackups(
 /** Deletes snapshots and unused data from a full bucket. It does nothing on a disk, which has a reserve. */
 export async function freeBucket(
   site: BackupContext,
-  signal: AbortSignal,
   snapshots: readonly string[],
   markStaleIndex: Removal['markStaleIndex'],
 ): Promise<void> {
-  await using session = await openForUpkeep(site, signal);
+  await using session = await openForUpkeep(site);
   if (!session.isBucket) return;
   await markStaleIndex();
   await deleteWithoutLock(session, snapshots);
 }
 
 /** Returns a session without stale locks, which may use the disk's reserve. */
-export async function openForUpkeep(site: BackupContext, signal: AbortSignal): Promise<Session> {
+export async function openForUpkeep(site: BackupContext): Promise<Session> {
   await using stack = new AsyncDisposableStack();
   const session = stack.use(
-    await openSession(site, (await readRepository(site)).repository, signal, 'upkeep'),
+    await openSession(site, (await readRepository(site)).repository, site.signal, 'upkeep'),
   );
   await unlock(site, session);
   stack.move();

@@ -4,10 +4,9 @@ import { randomBytes } from '../../../base/host/random.ts';
 import { defineRecord } from '../../../base/records/record.ts';
 import { type Repository, repositorySchema } from '../../../cluster/backup/repository.ts';
 import { addonSettings } from '../../../config/addons/list.ts';
-import type { ObjectLike } from '../../../kubernetes/api/objects/object-bytes.ts';
-import type { Secret } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { applyConfigMap, decodeFrom, entryFor } from '../../../kubernetes/client/object-records.ts';
 import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
+import { provideSecret, secretText } from '../../own-secret.ts';
 import { type BackupContext, requireQuorum } from '../site.ts';
 import { locateBucket } from '../stores/locate-bucket.ts';
 import { parseDisk } from './declaration.ts';
@@ -29,17 +28,9 @@ export async function readRepository(
   if (address === '') throw new Error(needsRepository);
   requireQuorum(site);
   const access = parseDisk(address) === null ? await readBucketKey(site, credentials) : {};
-  const stringData = { password: randomBytes(32).toString('hex') };
-  const key =
-    (await client.find(refIn(resources.secrets, keyName))) ??
-    (await client.create(resources.secrets, {
-      kind: 'Secret',
-      apiVersion: 'v1',
-      metadata: keyName,
-      immutable: true,
-      stringData,
-    }));
-  const password = fieldOf(key, 'password');
+  const make = () => ({ immutable: true, stringData: { password: randomBytes(32).toString('hex') } });
+  const key = await provideSecret(client, refIn(resources.secrets, keyName), make);
+  const password = secretText(key, 'password').trim();
   if (password === '') throw new Error(`The Secret ${namespace}/${keyName.name} needs the key "password".`);
   const keyId = `${key.metadata.uid}/${key.metadata.resourceVersion}`;
   const repository = repositorySchema.parse({ address, region, ca, password, ...access });
@@ -48,21 +39,13 @@ export async function readRepository(
 
 export async function readBucketKey({ client }: BackupContext, name: string) {
   const secret = await client.find(refIn(resources.secrets, { namespace, name }));
-  const [accessKeyId, secretAccessKey] = [
-    fieldOf(secret, 'AWS_ACCESS_KEY_ID'),
-    fieldOf(secret, 'AWS_SECRET_ACCESS_KEY'),
-  ];
+  const accessKeyId = secretText(secret, 'AWS_ACCESS_KEY_ID').trim();
+  const secretAccessKey = secretText(secret, 'AWS_SECRET_ACCESS_KEY').trim();
   if ([accessKeyId, secretAccessKey].every((text) => /^[ -~]+$/.test(text)))
     return { accessKeyId, secretAccessKey };
   throw new Error(
     `The Secret ${namespace}/${name} lacks the bucket’s key: kubectl -n ${namespace} create secret generic ${name} --from-literal=AWS_ACCESS_KEY_ID=… --from-literal=AWS_SECRET_ACCESS_KEY=…`,
   );
-}
-
-function fieldOf(secret: ObjectLike<Secret> | null, key: string): string {
-  return Buffer.from(secret?.data?.[key] ?? '', 'base64')
-    .toString()
-    .trim();
 }
 
 export const runRecord = defineRecord({

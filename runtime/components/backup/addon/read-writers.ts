@@ -8,9 +8,8 @@ import { readRepository } from './own-objects.ts';
 
 export async function readWriters(
   site: BackupContext,
-  signal: AbortSignal,
 ): Promise<{ readonly snapshots: readonly Snapshot[]; readonly ownIds: readonly string[] }> {
-  await using session = await openSession(site, (await readRepository(site)).repository, signal);
+  await using session = await openSession(site, (await readRepository(site)).repository, site.signal);
   const snapshots = await listSnapshots(session).catch((error: unknown) => {
     if (error instanceof ResticError && error.exitCode === exitCodes.noRepository) return [];
     throw error;

@@ -8,11 +8,11 @@ import { listedProblems } from '../../../base/problems/sentences.ts';
 import { RecordError } from '../../../base/records/record.ts';
 import { addonSettings } from '../../../config/addons/list.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
-import { clientAs, masterUser } from '../../../kubernetes/client/open-context.ts';
 import { perform } from '../../../kubernetes/client/writes.ts';
 import { explainMissingPrograms } from '../../addons/missing-programs.ts';
-import type { ComponentContext, NodeServices, RunningComponent } from '../../component.ts';
+import type { CleanUpContext, ComponentContext, RunningComponent } from '../../component.ts';
 import type { CallName, CallParams, CallResult } from '../../runner/call-table.ts';
+import { Latest } from '../../runner/latest.ts';
 import { backupsIn, chooseBackup, listSnapshots, readManifest } from '../repository/catalog.ts';
 import { withClaims } from '../repository/choose-claim.ts';
 import { findRestic, openSession } from '../restic/session.ts';
@@ -38,21 +38,20 @@ export function start(context: ComponentContext): RunningComponent {
   const { config } = site;
   const { images } = config().containers;
   if (findRestic(images) === null) return waitingFor(explainMissingPrograms('backup', images), site);
-  let latest: BackupLeader | null = null;
-  const leader = () => (latest?.signal.aborted === false ? latest : null);
+  const leaders = new Latest<BackupLeader>();
   const asLeader = async <Result>(job: (own: BackupLeader) => Promise<Result>) => {
-    const own = leader();
+    const own = leaders.value;
     if (own === null) throw new Error('Another node has just taken over the backups: try again.');
-    return await own.inTurn(() => job(own));
+    return await own.turns.take(() => job(own));
   };
   const waitsFor = () => (addonSettings(config(), 'backup').repository === '' ? needsRepository : null);
   return {
     lead: ({ signal }) => {
-      latest = new BackupLeader(site, signal);
-      void latest.followSchedule();
+      leaders.set(new BackupLeader({ ...site, signal }));
+      void leaders.value?.followSchedule();
     },
     calls: leaderCalls.serve({
-      'backups.leads': async () => leader() !== null,
+      'backups.leads': async () => leaders.value !== null,
       'backups.run': () => asLeader((own) => own.backUp('request')),
       'backups.check': () => asLeader((own) => own.check()).then(() => ({})),
       'backups.takeOver': () => asLeader((own) => own.takeOver()).then(() => ({})),
@@ -65,11 +64,7 @@ export function start(context: ComponentContext): RunningComponent {
       const hasOperator = config().operators.length > 0;
       const advice =
         'no operator’s key opens the backups: keep a copy of the Secret kube-system/trivet-backup-key';
-      return (
-        leader()
-          ?.details()
-          .concat(hasOperator ? [] : advice) ?? []
-      );
+      return leaders.value?.details().concat(hasOperator ? [] : advice) ?? [];
     },
     clusterProblems: () => readClusterProblems(site),
   };
@@ -106,8 +101,8 @@ function problemsFor(site: BackupContext, record: RunRecord | null): readonly Pr
   ];
 }
 
-export async function cleanUp({ server }: NodeServices, { deleteData }: { readonly deleteData: boolean }) {
-  if (deleteData) await perform(clientAs({ server }, masterUser), { kind: 'remove', ref: recordRef });
+export async function cleanUp({ client, deleteData }: CleanUpContext) {
+  if (deleteData) await perform(client, { kind: 'remove', ref: recordRef });
 }
 
 function waitingFor(sentence: string, site: BackupContext): RunningComponent {

@@ -16,7 +16,6 @@ const limitSeconds = 15;
 export async function askDatabase(
   site: BackupContext,
   { claim, question }: { readonly claim: ApiObject; readonly question: DatabaseQuestion },
-  signal: AbortSignal,
 ) {
   const { engine } = requireNode(site).localPods();
   for (const pod of (await placedUsersOf(site, claim)) as readonly Pod[]) {
@@ -35,7 +34,7 @@ export async function askDatabase(
       if (containerId === undefined) continue;
       const cmd = ['sh', '-c', databaseScripts[question], 'sh', mount.mountPath];
       const answer = await engine
-        .execSync({ containerId, cmd, timeout: limitSeconds }, { signal })
+        .execSync({ containerId, cmd, timeout: limitSeconds }, { signal: site.signal })
         .catch(() => null);
       if (answer?.exitCode === 0 && answer.stdout.length > 1)
         return createHash('sha256').update(answer.stdout).digest('base64');

@@ -10,9 +10,10 @@ import {
   snapshotOwnerAnnotation,
 } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
 import { restoreIdOf } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
+import { annotate } from '../../annotate.ts';
 import { annotationOf } from '../../manifests/objects/annotations.ts';
 import type { ReadJob } from '../calls.ts';
-import { annotate, claimRefOf } from '../claims.ts';
+import { claimRefOf } from '../claims.ts';
 import { placeOnDisk, readThroughRepository } from '../replace/node-jobs.ts';
 import { filledAnnotation, isDirect, type Replacement, stagingRef } from '../replace/replacement.ts';
 import type { BackupContext } from '../site.ts';
@@ -30,11 +31,7 @@ const noSnapshot = { snapshot: '0'.repeat(64), folder: '' };
  * Copies claims as they are at one instant. After a freeze that was too short, only a command freezes their
  * pods again, because the site would repeat its own attempts without end.
  */
-export async function copySources(
-  site: BackupContext,
-  job: ReadJob,
-  signal: AbortSignal,
-): Promise<readonly SavedVolume[]> {
+export async function copySources(site: BackupContext, job: ReadJob): Promise<readonly SavedVolume[]> {
   const { replacement, claims } = job;
   const { freezeSeconds } = addonSettings(site.config(), 'backup');
   const hasOverrun = claims.some((claim) => Number(annotationOf(claim, overrunAnnotation)) >= freezeSeconds);
@@ -48,7 +45,7 @@ export async function copySources(
       claims.map(async (claim) => ({ ...(await describeClaim(site, claim)), ...torn })),
     );
   }
-  const saved = await (isDirect(replacement) ? copyDirectly : readThroughRepository)(site, job, signal);
+  const saved = await (isDirect(replacement) ? copyDirectly : readThroughRepository)(site, job);
   const isOverrun = saved.some((one) => one.consistency === 'torn' && one.frozenSeconds >= freezeSeconds);
   const hasFitted = saved.some(({ consistency }) => consistency === 'frozen');
   for (const { metadata } of isOverrun || (hasOverrun && hasFitted) ? claims : [])
@@ -72,7 +69,6 @@ async function observe(site: BackupContext, claims: readonly ApiObject[]) {
 export async function copyDirectly(
   site: BackupContext,
   { replacement, claims }: ReadJob,
-  signal: AbortSignal,
 ): Promise<readonly SavedVolume[]> {
   await using stack = new AsyncDisposableStack();
   const pairs: (VolumePair & { readonly bytes: number })[] = [];
@@ -92,7 +88,7 @@ export async function copyDirectly(
     );
     const { disk } = replacement.items[index]!;
     if (disk !== null) await placeOnDisk(site, target, disk, bytes);
-    pairs.push({ ...(await openPair(site, { source, target }, stack, signal)), bytes });
+    pairs.push({ ...(await openPair(site, { source, target }, stack)), bytes });
   }
   const copy = replacement.isHandover ? await beginCopies(pairs) : await completeCopies(site, claims, pairs);
   return pairs.map(({ facts, bytes }) => ({ ...facts, ...noSnapshot, ...copy, bytes }));

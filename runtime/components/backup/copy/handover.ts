@@ -16,7 +16,8 @@ import { claimSpecOf } from '../../../kubernetes/controllers/volumes/find-volume
 import { isRestoring } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
 import { isNearlyFull, trashBytes } from '../../../kubernetes/node/volumes/empty-trash.ts';
 import { diskTopOf, findVolumeData, mountedDisks } from '../../../kubernetes/node/volumes/volume-data.ts';
-import { annotate, claimRefOf } from '../claims.ts';
+import { annotate } from '../../annotate.ts';
+import { claimRefOf } from '../claims.ts';
 import { backupPaths } from '../paths.ts';
 import type { BackupContext } from '../site.ts';
 import { openVolume, whileOpen } from '../volumes/open-volume.ts';
@@ -26,7 +27,7 @@ import { openPair } from './volume-pair.ts';
 export const maxFingerprintSeconds = 10;
 
 /** Run these jobs one at a time, because a finished snapshot must never be written again. */
-export async function finishCopy(site: BackupContext, { metadata }: ApiObject, signal: AbortSignal) {
+export async function finishCopy(site: BackupContext, { metadata }: ApiObject) {
   const { client, clock } = site;
   const target = await client.get(claimRefOf(metadata));
   const isLive = target.metadata.uid === metadata.uid && target.metadata.deletionTimestamp === undefined;
@@ -35,17 +36,17 @@ export async function finishCopy(site: BackupContext, { metadata }: ApiObject, s
   const source = await client.get(claimRefOf({ ...metadata, name: cloneSourceOf(target) }));
   if (isRestoring(source)) throw new Error(`${keyOf(source)} is being restored or moved.`);
   await using stack = new AsyncDisposableStack();
-  const pair = await openPair(site, { source, target }, stack, signal);
+  const pair = await openPair(site, { source, target }, stack);
   const time = timeOf(clock.wallNow());
   await pair.lastPass();
   await pair.sync();
   // A caller that has left may have let writers in.
-  signal.throwIfAborted();
+  site.signal.throwIfAborted();
   await annotate(client, claimRefOf(metadata), { [snapshotTimeAnnotation]: time }, target);
 }
 
 /** The boot is part of it, because after a power cut a file can have new data and its old time. */
-export async function readFingerprint(site: BackupContext, claim: ApiObject, signal: AbortSignal) {
+export async function readFingerprint(site: BackupContext, claim: ApiObject) {
   await using stack = new AsyncDisposableStack();
   const volume = await openVolume(site, claim, stack, randomUUID());
   const request = {
@@ -53,7 +54,7 @@ export async function readFingerprint(site: BackupContext, claim: ApiObject, sig
     path: volume.directory,
     seconds: maxFingerprintSeconds,
   } as const;
-  const { text } = await whileOpen([volume], signal, (ended) =>
+  const { text } = await whileOpen([volume], site.signal, (ended) =>
     askHelper(request, site.config().containers.helper, ended),
   );
   return [site.nodeName(), readBootId(), claimSpecOf(claim).volumeName, text].join('/');

@@ -10,22 +10,15 @@ import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-cla
 import { namesIn } from '../../../kubernetes/node/logs/log-files.ts';
 import { makeRoom } from '../../../kubernetes/node/volumes/empty-trash.ts';
 import { diskTopOf, findVolumeData } from '../../../kubernetes/node/volumes/volume-data.ts';
+import { annotate } from '../../annotate.ts';
 import { roomIn, spareBytesIn } from '../../storage/node/free-space.ts';
-import { annotate, volumeRefOf } from '../claims.ts';
+import { volumeRefOf } from '../claims.ts';
 import { backupPaths } from '../paths.ts';
 import { type BackupContext, trashOf } from '../site.ts';
 import { describeClaim, privilegedAnnotation } from '../volumes/describe-volume.ts';
 import { openVolume, whileOpen } from '../volumes/open-volume.ts';
 
-export interface VolumePair {
-  readonly facts: Awaited<ReturnType<typeof describeClaim>>;
-  /** Pods may write meanwhile. It makes the last pass short. */
-  readonly earlyPass: () => Promise<void>;
-  /** The target is exact if nothing writes meanwhile. With `rereads`, the times of files do not count. */
-  readonly lastPass: (rereads?: boolean) => Promise<void>;
-  /** Makes the last pass survive a power cut. */
-  readonly sync: () => Promise<void>;
-}
+export type VolumePair = Awaited<ReturnType<typeof openPair>>;
 
 /** A copy that has reached the spare room goes on only if the trash gives it at least this much. */
 const stepBytes = 64 * 2 ** 20;
@@ -35,8 +28,7 @@ export async function openPair(
   site: BackupContext,
   { source, target }: Readonly<Record<'source' | 'target', ApiObject>>,
   stack: AsyncDisposableStack,
-  signal: AbortSignal,
-): Promise<VolumePair> {
+) {
   const { client, config } = site;
   const { pods, indexes } = backupPaths(config());
   const [facts, volume] = await Promise.all([describeClaim(site, source), client.get(volumeRefOf(target))]);
@@ -46,7 +38,7 @@ export async function openPair(
   const from = await openVolume(site, source, stack, holder);
   const to = await openVolume(site, target, stack, holder);
   const ask = (request: Parameters<typeof askHelper>[0]) =>
-    whileOpen([from, to], signal, (ended) => askHelper(request, config().containers.helper, ended));
+    whileOpen([from, to], site.signal, (ended) => askHelper(request, config().containers.helper, ended));
   mkdirSync(indexes, { recursive: true });
   const index = path.join(indexes, volume.metadata.name ?? '');
   // A replicated volume has reserved its blocks.
@@ -72,11 +64,14 @@ export async function openPair(
   };
   return {
     facts,
+    /** Pods may write meanwhile. It makes the last pass short. */
     earlyPass: () => pass(false),
+    /** The target is exact if nothing writes meanwhile. With `rereads`, the times of files do not count. */
     lastPass: (rereads = false) => {
       if (rereads) rmSync(index, { force: true });
       return pass(true);
     },
+    /** Makes the last pass survive a power cut. */
     sync: async () => void (await ask({ operation: 'syncTree', path: to.directory })),
   };
 }

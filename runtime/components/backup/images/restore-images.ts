@@ -17,13 +17,12 @@ import { type ImageOrder, imageOrderRef, readImageOrders } from './image-order.t
 /** Resolves when there is no order. An order is never made while the cluster runs. */
 export async function restoreImages(
   site: BackupContext,
-  signal: AbortSignal,
   report: (warnings: string[]) => void,
 ): Promise<void> {
-  await retry({ ...site, signal, failure: 'the loaded images are not restored yet' }, async () => {
+  await retry({ ...site, failure: 'the loaded images are not restored yet' }, async () => {
     for (const order of await readImageOrders(site.client)) {
       report(['The loaded images are being restored. Their pods start afterwards.']);
-      await carryOut(site, order, signal).catch((error: unknown) => {
+      await carryOut(site, order).catch((error: unknown) => {
         report([`The loaded images could not be restored yet. ${messageOf(error)}`]);
         throw error;
       });
@@ -33,13 +32,9 @@ export async function restoreImages(
   report([]);
 }
 
-async function carryOut(
-  site: BackupContext,
-  { source, ...repository }: ImageOrder,
-  signal: AbortSignal,
-): Promise<void> {
+async function carryOut(site: BackupContext, { source, ...repository }: ImageOrder): Promise<void> {
   const images = (await site.use('images')).site;
-  await using session = await openSession(site, { ...repository, folder: source.folder }, signal);
+  await using session = await openSession(site, { ...repository, folder: source.folder }, site.signal);
   const failures: string[] = [];
   for (const image of await images.catalog.readLoaded())
     if (source.names.includes(image.name))

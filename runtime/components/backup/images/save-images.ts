@@ -46,11 +46,7 @@ export async function saveImages(
   }
 }
 
-export async function saveOwnImages(
-  site: BackupContext,
-  repository: Repository,
-  signal: AbortSignal,
-): Promise<Partial<Manifest>> {
+export async function saveOwnImages(site: BackupContext, repository: Repository): Promise<Partial<Manifest>> {
   const images = (await site.use('images')).site;
   const saved: SiteImage[] = [];
   const problems: string[] = [];
@@ -60,13 +56,13 @@ export async function saveOwnImages(
     for (const { digest } of distinct(loaded.flatMap(({ blobs }) => blobs)))
       await images.blobs.verify(digest);
   for (const image of loaded)
-    await fetchBlobs(images, image.blobs, signal).then(
+    await fetchBlobs(images, image.blobs, site.signal).then(
       () => saved.push(image),
       (error: unknown) => problems.push(`the image ${image.name} is missing: ${messageOf(error)}`),
     );
   if (saved.length === 0) return { problems };
   await using stack = new AsyncDisposableStack();
-  const session = stack.use(await openSession(site, repository, signal));
+  const session = stack.use(await openSession(site, repository, site.signal));
   const list = path.join(temporaryIn(backupPaths(site.config()).scratch, stack), 'files');
   await writeFile(
     list,

@@ -18,9 +18,10 @@ import {
   linkVolumeData,
   mountedDisks,
 } from '../../../kubernetes/node/volumes/volume-data.ts';
+import { annotate } from '../../annotate.ts';
 import { roomIn } from '../../storage/node/free-space.ts';
 import type { DiskRoom, ItemJob, ReadJob } from '../calls.ts';
-import { annotate, claimRefOf, volumeRefOf } from '../claims.ts';
+import { claimRefOf, volumeRefOf } from '../claims.ts';
 import { backupPaths } from '../paths.ts';
 import { provideRepository } from '../repository/catalog.ts';
 import { exitCodes, summaryOf } from '../restic/output.ts';
@@ -72,7 +73,6 @@ export async function surveyVolume(site: BackupContext, claim: ApiObject) {
 export async function copyOldVolume(
   site: BackupContext,
   { replacement, index }: ItemJob,
-  signal: AbortSignal,
 ): Promise<SavedVolume> {
   const { engine } = requireNode(site).localPods();
   const { items: sandboxes } = await engine.listPodSandbox({});
@@ -87,7 +87,9 @@ export async function copyOldVolume(
   const claim = await site.client.get(claimRefOf(replacement.items[index]!));
   const facts = await describeClaim(site, claim);
   await using stack = new AsyncDisposableStack();
-  const session = stack.use(await openSession(site, await readAccess(site.client, replacement, ''), signal));
+  const session = stack.use(
+    await openSession(site, await readAccess(site.client, replacement, ''), site.signal),
+  );
   const isFirst = replacement.step === 'precopy';
   if (isFirst) await provideRepository(session);
   const volume = await openVolume(site, claim, stack);
@@ -125,21 +127,16 @@ export async function copyOldVolume(
 export async function readThroughRepository(
   site: BackupContext,
   { replacement, claims }: ReadJob,
-  signal: AbortSignal,
 ): Promise<readonly SavedVolume[]> {
   const repository = await readAccess(site.client, replacement, '');
   {
-    await using session = await openSession(site, repository, signal);
+    await using session = await openSession(site, repository, site.signal);
     await provideRepository(session);
   }
-  return await saveWithoutHooks(site, { repository, claims }, signal);
+  return await saveWithoutHooks(site, { repository, claims });
 }
 
-export async function fillNewVolume(
-  site: BackupContext,
-  { replacement, index }: ItemJob,
-  signal: AbortSignal,
-): Promise<void> {
+export async function fillNewVolume(site: BackupContext, { replacement, index }: ItemJob): Promise<void> {
   const { id, address, items } = replacement;
   const { disk, source } = items[index]!;
   const staging = await site.client.get(stagingRef(id, index));
@@ -149,7 +146,7 @@ export async function fillNewVolume(
   if (!isDirect(replacement)) {
     if (disk !== null) await placeOnDisk(site, staging, disk, source.bytes);
     const filling = { id, address, source, overwrites: 'nothing' } as const;
-    await fillVolume(site, staging, filling, signal, disk === null ? undefined : () => checkRoom(site, disk));
+    await fillVolume(site, staging, filling, disk === null ? undefined : () => checkRoom(site, disk));
   }
   await annotate(site.client, stagingRef(id, index), { [filledAnnotation]: source.snapshot });
 }

@@ -15,7 +15,8 @@ import {
   replacementIdOf,
   restoreIdOf,
 } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
-import { annotate, claimRefOf, refusal, volumeRefOf } from '../claims.ts';
+import { annotate } from '../../annotate.ts';
+import { claimRefOf, refusal, volumeRefOf } from '../claims.ts';
 import { accessObject, orderRef } from '../restore/orders.ts';
 import type { BackupContext } from '../site.ts';
 import { isRetained } from '../volumes/plan-volumes.ts';

@@ -5,14 +5,13 @@ import { setInterval } from '../../../base/host/time.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { repeat } from '../../../base/repeat.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { Durations } from '../../../kubernetes/client/machinery/durations.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform, removalOf } from '../../../kubernetes/client/writes.ts';
 import { replacementIdOf } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
 import { noSpace } from '../restic/output.ts';
 import { orderRef } from '../restore/orders.ts';
-import type { BackupContext } from '../site.ts';
+import type { BackupContext, LeaderContext } from '../site.ts';
 import { followingClaims } from '../site.ts';
 import type { Replacement, Step } from './replacement.ts';
 import {
@@ -36,8 +35,8 @@ const unrecordedMilliseconds = 60_000;
 /** If no command waits for the result, `trivet status` shows a failure for this long. */
 const resultMilliseconds = 86_400_000;
 
-export async function runReplacements(site: BackupContext, term: ControllerContext): Promise<void> {
-  const { informers, clock, signal } = term;
+export async function runReplacements(site: LeaderContext): Promise<void> {
+  const { informers, clock } = site;
   const claims = informers.of(resources.persistentVolumeClaims);
   const started = new Set<string>();
   const unrecorded = new Durations(clock.now);
@@ -45,7 +44,7 @@ export async function runReplacements(site: BackupContext, term: ControllerConte
     const all = await readReplacements(site.client);
     for (const { id } of all.filter((one) => !started.has(one.id))) {
       started.add(id);
-      void carryOut(site, id, signal).then(() => started.delete(id));
+      void carryOut(site, id).then(() => started.delete(id));
     }
     for (const claim of marked) {
       const id = replacementIdOf(claim);
@@ -59,7 +58,7 @@ export async function runReplacements(site: BackupContext, term: ControllerConte
   };
   let mustLook = true;
   const failure = 'the moves and restores of PVCs could not be read';
-  await repeat({ ...term, ...followingClaims(claims), failure }, async () => {
+  await repeat({ ...site, ...followingClaims(claims), failure }, async () => {
     const marked = claims.lister.all().filter(replacementIdOf);
     if (mustLook || marked.length > 0) await round(marked);
     mustLook = marked.length > 0;
@@ -68,8 +67,8 @@ export async function runReplacements(site: BackupContext, term: ControllerConte
 }
 
 /** Each write of the record names the version that was read, so that a former leader cannot turn it back. */
-async function carryOut(site: BackupContext, id: string, signal: AbortSignal): Promise<void> {
-  const { client, clock, log } = site;
+async function carryOut(site: BackupContext, id: string): Promise<void> {
+  const { client, clock, log, signal } = site;
   const failing = new Durations(clock.now);
   while (!signal.aborted) {
     failing.endRound();
@@ -78,8 +77,8 @@ async function carryOut(site: BackupContext, id: string, signal: AbortSignal): P
       const replacement = replacementIn(stored);
       if (replacement === null) return;
       const { step } = replacement;
-      if (step === 'done' || step === 'failed') return await expire(site, id, signal);
-      const change = await takeStep(site, replacement, step, signal).catch((error: unknown) =>
+      if (step === 'done' || step === 'failed') return await expire(site, id);
+      const change = await takeStep(site, replacement, step).catch((error: unknown) =>
         afterFailure(step, error, failing.of(step)),
       );
       signal.throwIfAborted();
@@ -106,9 +105,8 @@ async function takeStep(
   site: BackupContext,
   replacement: Replacement,
   step: Step | 'release',
-  term: AbortSignal,
 ): Promise<Partial<Replacement>> {
-  if (step === 'release') return await actions.release(site, replacement, term);
+  if (step === 'release') return await actions.release(site, replacement);
   if (replacement.clusterId !== site.credentials().clusterId)
     throw new LastingError('The cluster was restored or recovered meanwhile: repeat the command.');
   const cancelled = new AbortController();
@@ -118,7 +116,8 @@ async function takeStep(
     );
   await look();
   using _looking = setInterval(look, retryMilliseconds);
-  const change = await actions[step](site, replacement, AbortSignal.any([term, cancelled.signal]));
+  const signal = AbortSignal.any([site.signal, cancelled.signal]);
+  const change = await actions[step]({ ...site, signal }, replacement);
   const steps: readonly Step[] = stepsOf[replacement.kind];
   return { ...change, step: steps[steps.indexOf(step) + 1] ?? 'release', problem: '' };
 }
@@ -140,7 +139,7 @@ function afterFailure(
   };
 }
 
-async function expire({ client, clock }: BackupContext, id: string, signal: AbortSignal): Promise<void> {
+async function expire({ client, clock, signal }: BackupContext, id: string): Promise<void> {
   await pause(clock, resultMilliseconds, signal);
   if (!signal.aborted) await perform(client, { kind: 'remove', ref: orderRef(id) });
 }

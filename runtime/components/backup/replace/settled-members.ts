@@ -4,8 +4,9 @@ import { volumeMarks } from '../../../base/previous-version.ts';
 import { retry } from '../../../base/repeat.ts';
 import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
 import { readSystemStatus } from '../../../machine/updates/status.ts';
+import { annotate } from '../../annotate.ts';
 import { backupCalls } from '../calls.ts';
-import { annotate, refusal } from '../claims.ts';
+import { refusal } from '../claims.ts';
 import type { BackupContext } from '../site.ts';
 
 export function isOnTrial(): boolean {

@@ -17,17 +17,10 @@ import {
   restoreAnnotation,
   restoreIdOf,
 } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
+import { annotate } from '../../annotate.ts';
 import { volumeNameOf } from '../../storage/leader/plan-claim.ts';
 import { backupCalls } from '../calls.ts';
-import {
-  annotate,
-  claimRefOf,
-  findVolumeOf,
-  placedUsersOf,
-  setPolicy,
-  stopPods,
-  volumeRefOf,
-} from '../claims.ts';
+import { claimRefOf, findVolumeOf, placedUsersOf, setPolicy, stopPods, volumeRefOf } from '../claims.ts';
 import { accessRef } from '../restore/orders.ts';
 import { replaceObjects } from '../restore/stored-changes.ts';
 import type { BackupContext } from '../site.ts';
@@ -42,11 +35,7 @@ export class LastingError extends Error {}
 export class NotYetError extends Error {}
 
 /** Returns its changes to the record. */
-type Action = (
-  site: BackupContext,
-  replacement: Replacement,
-  signal: AbortSignal,
-) => Promise<Partial<Replacement>>;
+type Action = (site: BackupContext, replacement: Replacement) => Promise<Partial<Replacement>>;
 
 export const actions: Readonly<Record<Step | 'release', Action>> = {
   provision,
@@ -54,9 +43,9 @@ export const actions: Readonly<Record<Step | 'release', Action>> = {
   stop,
   copy,
   read,
-  fill: async (site, replacement, signal) => {
+  fill: async (site, replacement) => {
     for (const [index, { node }] of replacement.items.entries())
-      await backupCalls.send(site, node, 'replace.fill', { replacement, index }, signal);
+      await backupCalls.send(site, node, 'replace.fill', { replacement, index }, site.signal);
     return {};
   },
   switch: switchVolumes,
@@ -109,18 +98,18 @@ async function provision(site: BackupContext, replacement: Replacement) {
   return {};
 }
 
-async function copy(site: BackupContext, replacement: Replacement, signal: AbortSignal) {
+async function copy(site: BackupContext, replacement: Replacement) {
   const items = [];
   for (const [index, claim] of (await readClaims(site, replacement)).entries()) {
     const node = nodeOf(await site.client.get(volumeRefOf(claim)), site.members.isOnline) ?? '';
-    const source = await backupCalls.send(site, node, 'replace.copy', { replacement, index }, signal);
+    const source = await backupCalls.send(site, node, 'replace.copy', { replacement, index }, site.signal);
     items.push({ ...replacement.items[index]!, source });
   }
   return { items };
 }
 
 /** The claims of one namespace and node are copied at the same instant. */
-async function read(site: BackupContext, replacement: Replacement, signal: AbortSignal) {
+async function read(site: BackupContext, replacement: Replacement) {
   const sources = [];
   for (const item of replacement.items) {
     const { claim, volume } = await readSource(site, item);
@@ -132,7 +121,7 @@ async function read(site: BackupContext, replacement: Replacement, signal: Abort
   const saved = new Map<string, SavedVolume>();
   for (const group of Map.groupBy(sources, ({ node, namespace }) => `${node}/${namespace}`).values()) {
     const job = { replacement, claims: group.map(({ claim }) => claim) };
-    for (const source of await backupCalls.send(site, group[0]!.node, 'replace.read', job, signal)) {
+    for (const source of await backupCalls.send(site, group[0]!.node, 'replace.read', job, site.signal)) {
       if (source.consistency === 'torn')
         throw new LastingError(
           `The pods of ${claimKey(source)} restarted, or changed more than can be copied while they are frozen. Stop them for the copy, or raise the setting addons.backup.freezeSeconds. While the PVC has the annotation ${overrunAnnotation}, only a command freezes them again.`,
@@ -155,7 +144,7 @@ async function readSource({ client }: BackupContext, { namespace, from }: Item) 
   return { claim, volume };
 }
 
-async function stop(site: BackupContext, replacement: Replacement, signal: AbortSignal) {
+async function stop(site: BackupContext, replacement: Replacement) {
   const claims = await readClaims(site, replacement);
   for (const claim of claims)
     await annotate(site.client, claimRefOf(claim.metadata), { [restoreAnnotation]: replacement.id }, claim);
@@ -163,7 +152,7 @@ async function stop(site: BackupContext, replacement: Replacement, signal: Abort
   const bare = pods.find((pod) => !hasController(pod));
   if (bare !== undefined)
     throw new LastingError(`No controller would replace the pod ${keyOf(bare)}: delete it, and try again.`);
-  await stopPods(site, pods, signal);
+  await stopPods(site, pods);
   return { stopped: pods.map(({ metadata }) => metadata.uid ?? '') };
 }
 

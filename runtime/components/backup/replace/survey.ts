@@ -21,7 +21,6 @@ import { findClass, isReplicating } from '../restore/plan-size.ts';
 import type { BackupContext } from '../site.ts';
 import { transferRoot } from '../stores/transfers.ts';
 import { nodeOf } from '../volumes/plan-volumes.ts';
-import type { surveyVolume } from './node-jobs.ts';
 import type { Room } from './plan-room.ts';
 import { planItem, take } from './plan-room.ts';
 import type { BoundClaim } from './plan-switch.ts';
@@ -81,17 +80,9 @@ export function planTransfer(
   return repositorySchema.parse({ address, password: randomBytes(32).toString('hex') });
 }
 
-export function surveyClaim(
-  site: BackupContext,
-  { claim, volume }: BoundClaim,
-): ReturnType<typeof surveyVolume> {
-  return backupCalls.send(
-    site,
-    nodeOf(volume, site.members.isOnline) ?? '',
-    'replace.volume',
-    claim,
-    site.signal,
-  );
+export function surveyClaim(site: BackupContext, { claim, volume }: BoundClaim) {
+  const node = nodeOf(volume, site.members.isOnline) ?? '';
+  return backupCalls.send(site, node, 'replace.volume', claim, site.signal);
 }
 
 /** Returns the other claims that its pods would not reach on the node. Rejects if a pod cannot run there. */

@@ -17,13 +17,6 @@ const capabilities = {
   write: ['DAC_OVERRIDE', 'CHOWN', 'FOWNER', 'FSETID', 'SETFCAP', 'MKNOD'],
 } as const;
 
-export interface VolumeContainer extends AsyncDisposable {
-  /** Returns the output. Throws `ResticError` for an exit code other than 0 and `tolerated`. */
-  readonly restic: (words: readonly string[], tolerated?: number) => Promise<string>;
-  /** Writes the volumes' file systems to their disks. */
-  readonly sync: () => Promise<unknown>;
-}
-
 /**
  * A node runs one such container at a time.
  * @param volumes the directories of the node, by their names in the container's `/volumes`
@@ -35,7 +28,7 @@ export async function startVolumeContainer(
   volumes: ReadonlyMap<string, OpenVolume>,
   access: 'read' | 'write',
   isPrivileged = false,
-): Promise<VolumeContainer> {
+) {
   const shared = {
     namespaceOptions: { network: cri.namespace.node },
     seccomp: { profileType: cri.securityProfile.runtimeDefault },
@@ -89,7 +82,10 @@ export async function startVolumeContainer(
   };
   const kept = stack.move();
   return {
-    restic: (words, tolerated) => run(['restic', ...options, ...words], tolerated),
+    /** Returns the output. Throws `ResticError` for an exit code other than 0 and `tolerated`. */
+    restic: (words: readonly string[], tolerated?: number) =>
+      run(['restic', ...options, ...words], tolerated),
+    /** Writes the volumes' file systems to their disks. */
     sync: () => run(['sync', '--file-system', ...mounts.map(({ containerPath }) => containerPath)]),
     [Symbol.asyncDispose]: () => kept.disposeAsync(),
   };

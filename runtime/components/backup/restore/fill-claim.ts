@@ -5,7 +5,7 @@ import type { BackupContext } from '../site.ts';
 import { fillVolume } from './fill-volume.ts';
 import type { Order } from './orders.ts';
 
-export async function fillClaim(site: BackupContext, order: Order, signal: AbortSignal): Promise<void> {
+export async function fillClaim(site: BackupContext, order: Order): Promise<void> {
   const { client } = site;
   const { id, namespace, name, source } = order;
   const ref = refIn(resources.persistentVolumeClaims, { namespace, name });
@@ -13,7 +13,7 @@ export async function fillClaim(site: BackupContext, order: Order, signal: Abort
   // A repeated order must not touch files that a pod uses by now.
   if (restoreIdOf(claim) !== id) return;
   if (source.isRetained) await setPolicy(client, volumeRefOf(claim), 'Retain');
-  await fillVolume(site, claim, order, signal);
+  await fillVolume(site, claim, order);
   const path = `/metadata/annotations/${restoreAnnotation.replace('/', '~1')}`;
   await client.patch(ref, {
     kind: 'json',

@@ -46,7 +46,11 @@ function fill(t: Test, stopsAt: string | null, { hangs = false } = {}): Promise<
   const claim = { metadata: { name: 'data', uid: 'uid' }, spec: { volumeName: 'volume' } };
   const source = { folder: '', directory: 'data', snapshot: 'abc', hasHoles: false };
   const filling = { id: 'id', address: 's3:http://127.0.0.1/bucket', source, overwrites: 'nothing' };
-  return fillVolume(site as never, claim as never, filling as never, new AbortController().signal);
+  return fillVolume(
+    { ...site, signal: new AbortController().signal } as never,
+    claim as never,
+    filling as never,
+  );
 }
 
 t.test('a restore succeeds if its replicated volume keeps running', async (t) => {

@@ -9,7 +9,8 @@ import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts'
 import { bytesOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
 import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import { reboundAnnotation } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
-import { annotate, claimRefOf, volumeRefOf } from '../claims.ts';
+import { annotate } from '../../annotate.ts';
+import { claimRefOf, volumeRefOf } from '../claims.ts';
 import { ResticError } from '../restic/output.ts';
 import { runRestic } from '../restic/run-restic.ts';
 import type { Session } from '../restic/session.ts';
@@ -34,14 +35,13 @@ export async function fillVolume(
   site: BackupContext,
   claim: ApiObject,
   filling: Filling,
-  signal: AbortSignal,
   guard: () => Error | null = () => null,
 ): Promise<void> {
   const { id, source, overwrites } = filling;
   await using stack = new AsyncDisposableStack();
   const { engine } = requireNode(site).localPods();
   const session = stack.use(
-    await openSession(site, await readAccess(site.client, filling, source.folder), signal),
+    await openSession(site, await readAccess(site.client, filling, source.folder), site.signal),
   );
   const volume = await openVolume(site, claim, stack);
   const { directory } = volume;
@@ -77,7 +77,7 @@ export async function fillVolume(
       await restic(['restore', `${source.snapshot}:/volumes`, `--include=/${source.directory}`, ...options]);
       return void (await sync());
     } catch (error) {
-      if (!(error instanceof ResticError && (await enlarge(site, claim, error, signal)))) throw error;
+      if (!(error instanceof ResticError && (await enlarge(site, claim, error)))) throw error;
       // This applies the new quota.
       await openVolume(site, claim, stack);
     }
@@ -98,10 +98,9 @@ export async function readSavedVolume(session: Session, { snapshot, directory }:
 
 /** Doubles the claim if its own size has stopped restic. Returns whether it has grown. */
 async function enlarge(
-  { client, clock }: BackupContext,
+  { client, clock, signal }: BackupContext,
   claim: ApiObject,
   { stderr }: ResticError,
-  signal: AbortSignal,
 ): Promise<boolean> {
   const read = () => client.get(volumeRefOf(claim));
   const volume = await read();

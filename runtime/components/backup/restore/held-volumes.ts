@@ -6,6 +6,7 @@ import {
   isHeld,
   takeOverAdvice,
 } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
+import { annotate } from '../../annotate.ts';
 
 const maxShownVolumes = 5;
 
@@ -21,9 +22,8 @@ export async function describeHeldVolumes(client: ApiClient): Promise<readonly s
 /** Returns the names of the volumes. */
 export async function releaseHeldVolumes(client: ApiClient): Promise<readonly string[]> {
   const names = await listHeld(client);
-  const body = { metadata: { annotations: { [heldAnnotation]: null } } };
   for (const name of names)
-    await client.patch(refIn(resources.persistentVolumes, { name }), { kind: 'merge', body });
+    await annotate(client, refIn(resources.persistentVolumes, { name }), { [heldAnnotation]: null });
   return names;
 }
 

@@ -5,7 +5,8 @@ import { hasCondition } from '../../../kubernetes/api/objects/object-state.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { fitOf } from '../../../kubernetes/controllers/daemon-sets/node-fit.ts';
 import { selectedNodeAnnotation } from '../../../kubernetes/controllers/volumes/external-volumes.ts';
-import { annotate, claimRefOf, usersOf } from '../claims.ts';
+import { annotate } from '../../annotate.ts';
+import { claimRefOf, usersOf } from '../claims.ts';
 import type { BackupContext } from '../site.ts';
 
 /** Returns whether the claim got a node. */

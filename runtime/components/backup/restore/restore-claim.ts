@@ -22,7 +22,8 @@ import {
   restoreAnnotation,
   restoreIdOf,
 } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
-import { annotate, claimRefOf, refusal, requireRestartable } from '../claims.ts';
+import { annotate } from '../../annotate.ts';
+import { claimRefOf, refusal, requireRestartable } from '../claims.ts';
 import { hasLimit } from '../replace/plan-room.ts';
 import type { BoundClaim } from '../replace/plan-switch.ts';
 import type { Caller } from '../replace/replace-volumes.ts';

@@ -1,8 +1,7 @@
 import t from 'tap';
 import { createLog } from '../../../base/logging/log.ts';
-import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { fakeClock, settle } from '../../../testing/fake-clock.ts';
-import type { BackupContext } from '../site.ts';
+import type { LeaderContext } from '../site.ts';
 import { Restores } from './run-restores.ts';
 
 t.test('Restores reports a failure that lasts, until it is over', async (t) => {
@@ -12,10 +11,7 @@ t.test('Restores reports a failure that lasts, until it is over', async (t) => {
   const client = { list: (): Promise<object> => Promise.reject(new Error('a webhook refuses')) };
   const informers = { of: () => ({ lister: { all: () => [] } }) };
   const term = { clock, informers, log: createLog((line) => lines.push(line)), signal: stop.signal };
-  const restores = new Restores(
-    { clock, client } as unknown as BackupContext,
-    term as unknown as ControllerContext,
-  );
+  const restores = new Restores({ ...term, clock, client } as unknown as LeaderContext);
   void restores.run();
   await settle();
   await clock.advance(30_000);

@@ -4,8 +4,7 @@ import { messageOf } from '../../../base/message-of.ts';
 import { repeat, retry } from '../../../base/repeat.ts';
 import type { ClaimObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { annotationOf, hasCondition } from '../../../kubernetes/api/objects/object-state.ts';
-import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
-import { keyOf, refIn, resources } from '../../../kubernetes/client/object-ref.ts';
+import { keyOf, resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform } from '../../../kubernetes/client/writes.ts';
 import { selectedNodeAnnotation } from '../../../kubernetes/controllers/volumes/external-volumes.ts';
 import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
@@ -16,9 +15,10 @@ import {
   restoreAnnotation,
   restoreIdOf,
 } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
+import { annotate } from '../../annotate.ts';
 import { backupCalls } from '../calls.ts';
-import { placedUsersOf, stopPods } from '../claims.ts';
-import type { BackupContext } from '../site.ts';
+import { claimRefOf, placedUsersOf, stopPods, volumeRefOf } from '../claims.ts';
+import type { LeaderContext } from '../site.ts';
 import { followingClaims } from '../site.ts';
 import { nodeOf } from '../volumes/plan-volumes.ts';
 import { accessRef, type Order, orderObject, orderRef, readOrders } from './orders.ts';
@@ -33,23 +33,21 @@ const podsMilliseconds = 120_000;
 const lastingMilliseconds = 60_000;
 
 export class Restores {
-  readonly #site: BackupContext;
-  readonly #term: ControllerContext;
+  readonly #site: LeaderContext;
   readonly #began: number;
   /** By the ID of their order. */
   readonly #running = new Map<string, AbortController>();
   #withoutOrder: readonly string[] = [];
   #failure: { readonly since: number; readonly message: string } | null = null;
 
-  constructor(site: BackupContext, term: ControllerContext) {
+  constructor(site: LeaderContext) {
     this.#site = site;
-    this.#term = term;
     this.#began = site.clock.now();
   }
 
   warnings(): readonly string[] {
-    if (this.#term.signal.aborted) return [];
-    if (this.#failure !== null && this.#term.clock.now() - this.#failure.since >= lastingMilliseconds)
+    if (this.#site.signal.aborted) return [];
+    if (this.#failure !== null && this.#site.clock.now() - this.#failure.since >= lastingMilliseconds)
       return [
         `Restores of PVCs cannot continue (${this.#failure.message}). They go on by themselves when you have removed this cause.`,
       ];
@@ -60,11 +58,11 @@ export class Restores {
   }
 
   async run(): Promise<void> {
-    const { informers, clock } = this.#term;
+    const { informers, clock } = this.#site;
     const claims = informers.of(resources.persistentVolumeClaims);
     const failure = 'the restores of PVCs cannot continue';
     let hasWork = true;
-    await repeat({ ...this.#term, ...followingClaims(claims), failure }, async () => {
+    await repeat({ ...this.#site, ...followingClaims(claims), failure }, async () => {
       const marked = claims.lister.all().filter((claim) => restoreIdOf(claim) || awaitedNodesOf(claim));
       if (!hasWork && marked.length === 0) return undefined;
       hasWork = true;
@@ -90,9 +88,9 @@ export class Restores {
       )
       .map(keyOf);
     for (const order of orders) {
-      const { id, namespace, name } = order;
+      const { id } = order;
       // The informer may be late, so only the API can say that an order is over.
-      const claim = await client.find(refIn(resources.persistentVolumeClaims, { namespace, name }));
+      const claim = await client.find(claimRefOf(order));
       if (claim === null || restoreIdOf(claim) !== id) {
         this.#running.get(id)?.abort();
         this.#running.delete(id);
@@ -100,7 +98,7 @@ export class Restores {
       } else if (!this.#running.has(id) && claim.status?.phase === 'Bound') {
         const ending = new AbortController();
         this.#running.set(id, ending);
-        void this.#restore(order, claim, AbortSignal.any([ending.signal, this.#term.signal]));
+        void this.#restore(order, claim, AbortSignal.any([ending.signal, this.#site.signal]));
       } else await this.#placeUnused(order, claim);
     }
     return orders.length > 0;
@@ -109,13 +107,12 @@ export class Restores {
   async #releaseForScheduling(claim: ClaimObject): Promise<void> {
     const { client, clock } = this.#site;
     if (awaitedNodesOf(claim) === 0) return;
-    const ready = this.#term.informers
+    const ready = this.#site.informers
       .of(resources.nodes)
       .lister.all()
       .filter((node) => hasCondition(node, 'Ready')).length;
     if (ready < awaitedNodesOf(claim) && clock.now() - this.#began < joiningMilliseconds) return;
-    const body = { metadata: { annotations: { [awaitedNodesAnnotation]: null } } };
-    await client.patch(refIn(resources.persistentVolumeClaims, claim.metadata), { kind: 'merge', body });
+    await annotate(client, claimRefOf(claim.metadata), { [awaitedNodesAnnotation]: null });
   }
 
   /** Until a claim is filled, backups lack it. So one that no pod asks for gets a node here. */
@@ -135,7 +132,7 @@ export class Restores {
     await retry({ ...this.#site, signal, failure: 'a PVC is not restored yet' }, async () => {
       try {
         if (order.mustStopPods)
-          await stopPods(this.#site, await placedUsersOf(this.#site, claim), signal).then(() =>
+          await stopPods({ ...this.#site, signal }, await placedUsersOf(this.#site, claim)).then(() =>
             note({ mustStopPods: false }),
           );
         await backupCalls.send(this.#site, await this.#nodeFor(claim), 'backup.fill', order, signal);
@@ -150,8 +147,7 @@ export class Restores {
   /** A replicated volume is filled where its pod waits, so that it need not change its writer. */
   async #nodeFor(claim: ClaimObject): Promise<string> {
     const { client, members } = this.#site;
-    const name = claim.spec?.volumeName ?? '';
-    const volume = await client.get(refIn(resources.persistentVolumes, { name }));
+    const volume = await client.get(volumeRefOf(claim));
     const [pod] = recordOf(volume) === null ? [] : await placedUsersOf(this.#site, claim);
     const node = pod?.spec?.nodeName || nodeOf(volume, members.isOnline);
     if (node === undefined) throw new Error('No node has its volume: see "trivet volumes".');

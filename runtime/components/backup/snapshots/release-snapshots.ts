@@ -19,11 +19,12 @@ import {
   restoreAnnotation,
   restoreIdOf,
 } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
+import { annotate } from '../../annotate.ts';
 import { partOfLabel } from '../../manifest-labels.ts';
 import type { ReleaseSnapshots, SnapshotSet } from '../../release-snapshots.ts';
 import { usableCopies } from '../../storage/arbiter.ts';
 import { backupCalls } from '../calls.ts';
-import { annotate, claimRefOf, findVolumeOf, placedUsersOf } from '../claims.ts';
+import { claimRefOf, findVolumeOf, placedUsersOf } from '../claims.ts';
 import { type BoundClaim, planSwitch } from '../replace/plan-switch.ts';
 import { replaceObjects } from '../restore/stored-changes.ts';
 import type { BackupContext } from '../site.ts';

@@ -9,7 +9,6 @@ import { messageOf } from '../../../base/message-of.ts';
 import { repeat } from '../../../base/repeat.ts';
 import type { ClaimObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { isDeleted } from '../../../kubernetes/api/objects/object-state.ts';
-import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { eventRecorder, type RecordEvent } from '../../../kubernetes/client/machinery/record-events.ts';
 import { keyOf, resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform, removalOf } from '../../../kubernetes/client/writes.ts';
@@ -32,10 +31,11 @@ import {
   replacementIdOf,
   restoreIdOf,
 } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
-import { annotate, claimRefOf, refusal } from '../claims.ts';
+import { annotate } from '../../annotate.ts';
+import { claimRefOf, refusal } from '../claims.ts';
 import { runReplacement } from '../replace/replace-volumes.ts';
 import { findClass } from '../restore/plan-size.ts';
-import type { BackupContext } from '../site.ts';
+import type { LeaderContext } from '../site.ts';
 import { followingClaims } from '../site.ts';
 import { uses } from '../volumes/plan-volumes.ts';
 import { planCopies, requireBound } from './plan-copies.ts';
@@ -51,27 +51,25 @@ interface Failure {
 }
 
 export class Clones {
-  readonly #site: BackupContext;
-  readonly #term: ControllerContext;
+  readonly #site: LeaderContext;
   readonly #tell: RecordEvent;
   /** By the UID of the claim. */
   #failures = new Map<string | undefined, Failure>();
 
-  constructor(site: BackupContext, term: ControllerContext) {
+  constructor(site: LeaderContext) {
     this.#site = site;
-    this.#term = term;
     const { client, clock, log } = site;
     this.#tell = eventRecorder({ client, clock, log, component: 'trivet-clones' });
   }
 
   warnings(): readonly string[] {
-    return this.#term.signal.aborted ? [] : [...this.#failures.values()].map(({ sentence }) => sentence);
+    return this.#site.signal.aborted ? [] : [...this.#failures.values()].map(({ sentence }) => sentence);
   }
 
   async run(): Promise<void> {
-    const claims = this.#term.informers.of(resources.persistentVolumeClaims);
+    const claims = this.#site.informers.of(resources.persistentVolumeClaims);
     const failure = 'the clones of PVCs could not be read';
-    await repeat({ ...this.#term, ...followingClaims(claims), failure }, async () => {
+    await repeat({ ...this.#site, ...followingClaims(claims), failure }, async () => {
       const all = claims.lister.all().filter((claim) => !isDeleted(claim));
       const waiting = all.filter((claim) => awaitsCopy(claim) && snapshotSetOf(claim) === '');
       const uids = new Set(waiting.map(({ metadata }) => metadata.uid));
@@ -84,7 +82,7 @@ export class Clones {
   }
 
   async #try(claim: ClaimObject): Promise<void> {
-    const { clock, signal } = this.#term;
+    const { clock, signal } = this.#site;
     const { uid } = claim.metadata;
     const { count = 0, dueAt = 0 } = this.#failures.get(uid) ?? {};
     const place = clock.now() < dueAt ? null : await this.#findPlace(claim);
@@ -105,7 +103,7 @@ export class Clones {
 
   /** Returns null while the claim waits for a pod, or if it gets its volume in another way. */
   async #findPlace(claim: ClaimObject): Promise<{ readonly node: string | undefined } | null> {
-    const { informers } = this.#term;
+    const { informers } = this.#site;
     const [classes, volumes, pods] = [
       informers.of(resources.storageClasses),
       informers.of(resources.persistentVolumes),
@@ -139,7 +137,7 @@ export class Clones {
     await annotate(site.client, claimRefOf(target.metadata), { [replacementAnnotation]: id }, target);
     const message = `Copying the files of ${cloneSourceOf(target)}`;
     await this.#tell(target, { type: 'Normal', reason: 'Provisioning', message });
-    const caller = { signal: this.#term.signal, emit: () => {} };
+    const caller = { signal: this.#site.signal, emit: () => {} };
     await runReplacement(site, { id, kind: 'clone', items }, repository, caller);
   }
 }

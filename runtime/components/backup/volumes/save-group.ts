@@ -31,31 +31,30 @@ type Group = Omit<SaveJob, 'hookSeconds'>;
 export type SavedGroup = Manifest & Pick<SaveJob, 'hookSeconds'>;
 
 /** A failure is part of the result, because the time of a failed command counts too. */
-export async function saveGroup(site: BackupContext, job: SaveJob, signal: AbortSignal): Promise<SavedGroup> {
+export async function saveGroup(site: BackupContext, job: SaveJob): Promise<SavedGroup> {
   const budget = { seconds: job.hookSeconds, now: site.clock.now };
-  const saved = await save(site, job, budget, signal).catch((error: unknown) => ({
+  const saved = await save(site, job, budget).catch((error: unknown) => ({
     leftOut: job.claims.map((claim) => omit(claim, 'failed', messageOf(error))),
   }));
   return { ...joinManifests([saved]), hookSeconds: budget.seconds };
 }
 
 /** Runs no commands, and freezes their pods instead. */
-export async function saveWithoutHooks(site: BackupContext, job: Group, signal: AbortSignal) {
-  return (await save(site, job, { seconds: 0, now: site.clock.now }, signal, false)).volumes ?? [];
+export async function saveWithoutHooks(site: BackupContext, job: Group) {
+  return (await save(site, job, { seconds: 0, now: site.clock.now }, false)).volumes ?? [];
 }
 
 async function save(
   site: BackupContext,
   { repository, claims }: Group,
   budget: HookBudget,
-  signal: AbortSignal,
   runsHooks = true,
 ): Promise<Partial<Manifest>> {
   const { config, client, clock } = site;
   const { freezer, localPods } = requireNode(site);
   const { engine } = localPods();
   await using stack = new AsyncDisposableStack();
-  const session = stack.use(await openSession(site, repository, signal));
+  const session = stack.use(await openSession(site, repository, site.signal));
   const opened = new Map<string, OpenVolume>();
   const described = [];
   for (const { metadata } of claims) {
@@ -97,7 +96,7 @@ async function save(
     copiedAt = timeOf(clock.wallNow());
     return freezer.whileFrozen(...words);
   };
-  const { apparentBytes, ...copy } = await runBeforeHooks(engine, pods, run, budget, signal)
+  const { apparentBytes, ...copy } = await runBeforeHooks(engine, pods, run, budget, site.signal)
     // After a sync, the next write to a mapped page changes the time of its file.
     .then(sync)
     .then(() =>

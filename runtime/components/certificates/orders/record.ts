@@ -69,12 +69,7 @@ export interface RecordId {
   readonly namespace?: string;
 }
 
-export interface OpenRecord {
-  /** @throws RecordError */
-  readonly now: () => OrderRecord;
-  /** Rejects if another leader has written the record meanwhile. */
-  readonly change: (fields: Partial<OrderRecord>) => Promise<void>;
-}
+export type OpenRecord = Awaited<ReturnType<typeof openRecord>>;
 
 export function recordName({ server, hosts, namespace = '' }: RecordId) {
   const digest = hash('sha256', JSON.stringify([server, hosts, namespace]));
@@ -86,10 +81,16 @@ export function readRecord(secret: ApiObject | null): OrderRecord | null {
   return decodeFromOrNull(secret, ordersRecord);
 }
 
-export async function openRecord(client: ApiClient, id: RecordId, time: () => number): Promise<OpenRecord> {
+export async function openRecord(client: ApiClient, id: RecordId, time: () => number) {
   let stored: ApiObject | null = await client.find(refIn(resources.secrets, recordName(id)));
-  const now = () => ({ ...decodeFrom(stored, ordersRecord), server: id.server, hosts: id.hosts });
-  const change: OpenRecord['change'] = async (fields) => {
+  /** @throws RecordError */
+  const now = (): OrderRecord => ({
+    ...decodeFrom(stored, ordersRecord),
+    server: id.server,
+    hosts: id.hosts,
+  });
+  /** Rejects if another leader has written the record meanwhile. */
+  const change = async (fields: Partial<OrderRecord>): Promise<void> => {
     const data = entryFor(ordersRecord, { ...now(), ...fields, changedAt: time() });
     const metadata = stored?.metadata ?? {
       ...recordName(id),

@@ -1,5 +1,6 @@
 /** Keeps the last hour of this machine's load in memory, so that there are graphs without `monitoring`. */
 import type { MonotonicClock } from '../../../base/clock.ts';
+import { repeat } from '../../../base/repeat.ts';
 import type { MachineLoad } from '../../../kubernetes/node/stats/machine-load.ts';
 import type { Load } from '../views.ts';
 
@@ -21,13 +22,9 @@ export class LoadHistory {
 
   constructor(read: () => MachineLoad, { clock, signal }: { clock: MonotonicClock; signal: AbortSignal }) {
     this.#read = read;
-    let cancel = () => {};
-    const measure = (): void => {
+    void repeat({ clock, signal, everyMilliseconds: sampleSeconds * 1000 }, () => {
       if (this.#measured.push(read()) > maxSamples) this.#measured.shift();
-      cancel = clock.after(sampleSeconds * 1000, measure);
-    };
-    measure();
-    signal.addEventListener('abort', () => cancel());
+    });
   }
 
   now(): Load {

@@ -9,7 +9,6 @@ import type {
 } from '../../../kubernetes/api/schemas/generated/types/metrics-v1beta1.ts';
 import { ApiError } from '../../../kubernetes/api/status.ts';
 import type { UserInfo } from '../../../kubernetes/api/user.ts';
-import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { pathOf } from '../../../kubernetes/client/object-ref.ts';
 import { masterUser } from '../../../kubernetes/client/open-context.ts';
 import type { ComponentContext } from '../../component.ts';
@@ -22,11 +21,6 @@ import { usedBytesIn, type VolumeSummary } from '../../volumes/describe-volumes.
 import type { ApplicationName, Load } from '../views.ts';
 import type { LoadHistory, LoadSample } from './load-history.ts';
 import { Readings } from './readings.ts';
-
-export type ObserverContext = Pick<
-  ComponentContext,
-  'store' | 'server' | 'serving' | 'status' | 'addons' | 'clock' | 'signal'
->;
 
 export interface NodeReport extends ClusterStatus {
   readonly load?: Load;
@@ -54,14 +48,12 @@ const slow = { freshSeconds: 10, waitSeconds: 6 };
 const limitMilliseconds = 5_000;
 
 export class Observer {
-  readonly #context: ObserverContext;
-  readonly #client: ApiClient;
+  readonly #context: ComponentContext;
   readonly #load: LoadHistory;
   readonly #readings: Readings;
 
-  constructor(context: ObserverContext, client: ApiClient, load: LoadHistory) {
+  constructor(context: ComponentContext, load: LoadHistory) {
     this.#context = context;
-    this.#client = client;
     this.#load = load;
     this.#readings = new Readings(context.clock, context.signal);
   }
@@ -143,7 +135,7 @@ export class Observer {
   rollout() {
     return this.#readings.get('rollout', ofOthers, async () =>
       this.#isServing
-        ? await within(limitMilliseconds, serveRollout(this.#client, { action: 'status' }))
+        ? await within(limitMilliseconds, serveRollout(this.#context.client, { action: 'status' }))
         : null,
     );
   }

@@ -16,13 +16,8 @@ import { describeSystem } from './describe-system.ts';
 import { applicationGraphs, machineGraphs, recentGraphs } from './graphs.ts';
 import type { Observer } from './observer.ts';
 
-export type ViewContext = Pick<
-  ComponentContext,
-  'config' | 'server' | 'serving' | 'nodeName' | 'clock' | 'runningNode'
->;
-
 interface Asked {
-  readonly context: ViewContext;
+  readonly context: ComponentContext;
   readonly observer: Observer;
   readonly node: RunningNode | null;
   readonly rights: Rights;
@@ -32,7 +27,7 @@ interface Asked {
 const logLines = 300;
 const maxLogBytes = 256 * 1024;
 
-export function openViews(context: ViewContext, observer: Observer): ReadonlyMap<string, View> {
+export function openViews(context: ComponentContext, observer: Observer): ReadonlyMap<string, View> {
   const views = { site, application, logs, volumes, system, graphs };
   return new Map(
     Object.entries(views).map(([name, view]): [string, View] => [

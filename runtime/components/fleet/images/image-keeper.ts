@@ -5,11 +5,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../../base/message-of.ts';
 import { type Problem, problemOf } from '../../../base/problems/problem.ts';
-import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
-import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { perform } from '../../../kubernetes/client/writes.ts';
 import type { Bucket } from '../../bucket/bucket.ts';
 import { Pace } from '../../bucket/pace.ts';
+import type { Term } from '../../component.ts';
 import { DownloadError } from '../../downloads/download-error.ts';
 import type { ImageSite } from '../../images/site.ts';
 import { findLoaded, loadedRecords, recordIn, recordRef } from '../../images/store/record.ts';
@@ -22,10 +21,7 @@ import { trialRef } from '../../manifests/state/verdicts.ts';
 import type { FleetImage } from '../format/images.ts';
 import { installImage } from './install-image.ts';
 
-type Context = Pick<ControllerContext, 'clock' | 'signal'>;
-
 interface KeeperOptions {
-  readonly client: ApiClient;
   /** Called only for a configuration with images, so that other sites do not depend on that component. */
   readonly openSite: () => Promise<ImageSite>;
   readonly intervalSeconds: () => number;
@@ -40,7 +36,7 @@ interface Goal {
 }
 
 export class ImageKeeper {
-  readonly #context: Context;
+  readonly #context: Term;
   readonly #options: KeeperOptions;
   readonly #pace: Pace;
   #goal: Goal | null = null;
@@ -48,7 +44,7 @@ export class ImageKeeper {
   #site: ImageSite | null = null;
   #standing: { readonly id: string; readonly list: ManifestList | null } | null = null;
 
-  constructor(context: Context, options: KeeperOptions) {
+  constructor(context: Term, options: KeeperOptions) {
     this.#context = context;
     this.#options = options;
     this.#pace = new Pace(context.clock, options.intervalSeconds);
@@ -75,7 +71,7 @@ export class ImageKeeper {
 
   /** While images are missing, returns the release in force, so that its trial and its repairs go on. */
   async admit(list: ManifestList, images: readonly FleetImage[]): Promise<ManifestList | null> {
-    const { client } = this.#options;
+    const { client } = this.#context;
     if (images.length === 0 || (this.#goal?.isReached && isDeepStrictEqual(images, this.#goal.images)))
       return list;
     const state = trialStateIn(await client.find(trialRef(fleetInventory)));
@@ -121,7 +117,7 @@ export class ImageKeeper {
 
   /** `readWanted` has the images of all workloads, and of the releases that an undo can bring back. */
   async #removeUnused(images: readonly FleetImage[]): Promise<void> {
-    const { client } = this.#options;
+    const { client } = this.#context;
     const records = (await client.list(loadedRecords)).items.flatMap((item) => recordIn(item) ?? []);
     const dropped = records.filter(({ fleet, name }) => fleet && !images.some((one) => one.name === name));
     const wanted = dropped.length === 0 ? [] : await readWanted(client);

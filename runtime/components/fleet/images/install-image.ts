@@ -2,15 +2,14 @@
 
 import { randomUUID } from '../../../base/host/random.ts';
 import { messageOf } from '../../../base/message-of.ts';
-import type { Node } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
-import { isWitnessNode } from '../../../kubernetes/api/witness-node.ts';
-import { resources } from '../../../kubernetes/client/object-ref.ts';
+import { hasCondition } from '../../../kubernetes/api/objects/object-state.ts';
+import { keyOf, resources } from '../../../kubernetes/client/object-ref.ts';
 import type { Bucket } from '../../bucket/bucket.ts';
 import { imageCalls } from '../../images/calls.ts';
 import { ImageError } from '../../images/image-error.ts';
 import { distinct, ownPlatform, totalBytes } from '../../images/manifest.ts';
 import { askNode, fetchBlob, findHolders } from '../../images/peers/fetch-blobs.ts';
-import { type ImageSite, onlinePeers, requireQuorum } from '../../images/site.ts';
+import { type ImageSite, onlinePeers, platformsOf, requireQuorum } from '../../images/site.ts';
 import { hexOf } from '../../images/store/blob-store.ts';
 import type { SiteImage } from '../../images/store/record.ts';
 import type { FleetImage, StoredBlob } from '../format/images.ts';
@@ -31,11 +30,8 @@ export async function installImage(installation: Installation, image: FleetImage
   const { site, signal } = installation;
   requireQuorum(site);
   const nodes = (await site.client.list({ ...resources.nodes, namespace: '' })).items;
-  const named = nodes
-    .filter((node) => !isWitnessNode(node))
-    .flatMap(({ status }) => status?.nodeInfo?.architecture || [])
-    .map((one) => `linux/${one}`);
-  const platforms = [...new Set(named.length > 0 ? named : [ownPlatform])].sort();
+  const named = platformsOf(nodes);
+  const platforms = named.length > 0 ? named.sort() : [ownPlatform];
   const known = (await site.catalog.readLoaded()).find(({ name }) => name === image.name);
   // An image that somebody has loaded at the site stays theirs, and is not removed later.
   const isCurrent =
@@ -46,9 +42,9 @@ export async function installImage(installation: Installation, image: FleetImage
       : platforms.every((one) => known.platforms.includes(one)));
   const record = isCurrent ? known : await download(installation, image, platforms);
   const failures: string[] = [];
-  for (const node of onlinePeers(site).filter((name) =>
-    runsPods(nodes.find((one) => one.metadata.name === name)),
-  )) {
+  // A node that was broken before must not hold up a release. It fetches the image when it returns.
+  const ready = nodes.filter((node) => hasCondition(node, 'Ready')).map(keyOf);
+  for (const node of onlinePeers(site).filter((name) => ready.includes(name))) {
     const complete = isCurrent ? await askNode(site, node, 'images.complete', {}).catch(() => null) : null;
     if (!complete?.includes(image.name))
       await imageCalls
@@ -62,11 +58,6 @@ export async function installImage(installation: Installation, image: FleetImage
 
 function markOf({ index }: FleetImage, platforms: readonly string[]): string {
   return [index.digest, ...platforms].join(' ');
-}
-
-/** A node that was broken before must not hold up a release. It fetches the image when it returns. */
-function runsPods(node: Node | undefined): boolean {
-  return node?.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') ?? false;
 }
 
 /** The store's own advice needs the site's network. */

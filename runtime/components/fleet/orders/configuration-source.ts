@@ -2,9 +2,8 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { gzipSync } from 'node:zlib';
-import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
-import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { FleetError } from '../../../machine/updates/source/fleet-error.ts';
+import type { Term } from '../../component.ts';
 import { pathOf } from '../format/layout.ts';
 import { configurationSchema } from '../format/orders.ts';
 import type { SiteKey } from '../format/site-key.ts';
@@ -14,16 +13,14 @@ import { type Accepted, openAccepted, readAccepted } from '../own-objects.ts';
 import { fetchOrder } from './fetch-order.ts';
 import { planRevisions } from './plan-revisions.ts';
 
-type Context = Pick<ControllerContext, 'log' | 'signal'>;
+type Context = Pick<Term, 'client' | 'log' | 'signal'>;
 
 export class ConfigurationSource {
-  readonly #client: ApiClient;
   readonly #context: Context;
   /** The accepted file. */
   #last = { revision: 0, origin: '', tag: '' };
 
-  constructor(client: ApiClient, context: Context) {
-    this.#client = client;
+  constructor(context: Context) {
     this.#context = context;
   }
 
@@ -54,8 +51,12 @@ export class ConfigurationSource {
         `The bucket has revision ${about.revision}, which is older than ${known}: trivet fleet apply --force`,
       );
     if (about.revision > known) {
-      const store = openAccepted(this.#client);
-      const { lineage, manifests } = await planRevisions(this.#client, await store.read(), fetched.content);
+      const store = openAccepted(this.#context.client);
+      const { lineage, manifests } = await planRevisions(
+        this.#context.client,
+        await store.read(),
+        fetched.content,
+      );
       await store.write(withKeys({ ...about, lineage }, key), gzipSync(manifests));
       this.#context.log.info({ signer: fetched.signer.name }, `accepted fleet revision ${about.revision}`);
     }
@@ -64,9 +65,9 @@ export class ConfigurationSource {
 
   /** Also notes new keys and readers in the accepted configuration, from which reports take their readers. */
   async #readRevision(key: SiteKey): Promise<number> {
-    const accepted = await readAccepted(this.#client, key);
+    const accepted = await readAccepted(this.#context.client, key);
     if (accepted === null) return 0;
-    const [store, about] = [openAccepted(this.#client), withKeys(accepted, key)];
+    const [store, about] = [openAccepted(this.#context.client), withKeys(accepted, key)];
     if (about.signingKey !== accepted.signingKey || !isDeepStrictEqual(about.readers, accepted.readers))
       await store.describe(about);
     // A stored revision above the limit would block all later ones.

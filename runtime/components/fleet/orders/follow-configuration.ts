@@ -7,9 +7,9 @@ import { isDeepStrictEqual } from 'node:util';
 import { asOperator } from '../../../admin/as-operator.ts';
 import { askAgent, isAdminError } from '../../../admin/client.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
-import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
-import { oneAtATime } from '../../backup/site.ts';
+import { Semaphore } from '../../../kubernetes/node/pods/semaphore.ts';
 import { Pace } from '../../bucket/pace.ts';
+import type { Term } from '../../component.ts';
 import { fleetInventory, imageInventory, inventoryOf } from '../../manifests/apply/inventory.ts';
 import { reportedSources } from '../../manifests/read/source-status.ts';
 import { startTask, type Task } from '../../manifests/read/start-task.ts';
@@ -28,7 +28,6 @@ import { namesIn, planSettings } from './plan-settings.ts';
 import { settingsInForce, triedSettings } from './tried-settings.ts';
 
 interface FollowOptions {
-  readonly client: ApiClient;
   readonly socket: string;
   readonly site: TrialSite;
   readonly images: ImageKeeper;
@@ -40,12 +39,12 @@ interface FollowOptions {
 const ownKey = 'addons.fleet';
 
 export class ConfigurationFollower {
-  readonly #context: ControllerContext;
+  readonly #context: Term;
   readonly #options: FollowOptions;
   readonly #store: StoredList<Accepted>;
   readonly #polls: Pace;
   readonly #writes: Pace;
-  readonly #inTurn = oneAtATime();
+  readonly #turns = new Semaphore(1);
   readonly #source: ConfigurationSource;
   #kept: {
     readonly site: SiteAccess;
@@ -53,11 +52,11 @@ export class ConfigurationFollower {
     readonly task: Task | null;
   } | null = null;
 
-  constructor(context: ControllerContext, options: FollowOptions) {
+  constructor(context: Term, options: FollowOptions) {
     this.#context = context;
     this.#options = options;
-    this.#store = openAccepted(options.client);
-    this.#source = new ConfigurationSource(options.client, context);
+    this.#store = openAccepted(context.client);
+    this.#source = new ConfigurationSource(context);
     this.#polls = new Pace(context.clock, options.intervalSeconds);
     this.#writes = new Pace(context.clock, options.intervalSeconds);
   }
@@ -81,11 +80,11 @@ export class ConfigurationFollower {
   }
 
   #writeSettings(key: SiteKey, accepted: Accepted | null): Promise<void> {
-    const { client, socket } = this.#options;
-    return this.#inTurn(async () =>
+    const { client } = this.#context;
+    return this.#turns.take(async () =>
       applySettings(
         client,
-        socket,
+        this.#options.socket,
         key,
         accepted && { ...accepted, settings: await settingsInForce(client, accepted.settings) },
       ),
@@ -93,7 +92,8 @@ export class ConfigurationFollower {
   }
 
   #keepApplied(key: SiteKey, { about, objects }: Stored<Accepted>): Task {
-    const { client, site } = this.#options;
+    const { client } = this.#context;
+    const { site } = this.#options;
     const list = {
       objects,
       mayBeEmpty: true,

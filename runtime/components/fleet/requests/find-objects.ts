@@ -3,17 +3,13 @@ import { nearestWord } from '../../../config/did-you-mean.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { objectAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { formatSelector } from '../../../kubernetes/apiserver/kinds/meta/selection.ts';
-import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { type DiscoveredResource, discoverResources } from '../../../kubernetes/client/discover.ts';
-import type { Server } from '../../component.ts';
+import type { ComponentContext } from '../../component.ts';
 import type { Parameters } from '../format/requests.ts';
 
-export interface Api {
-  readonly server: Server;
-  readonly client: ApiClient;
+export interface Api extends Pick<ComponentContext, 'client' | 'signal' | 'server'> {
   /** By the bucket's clock. */
   readonly time: number;
-  readonly signal: AbortSignal;
 }
 
 export interface Shown {

@@ -1,10 +1,10 @@
 /** Checks and records the requests for this machine, runs each at most once, and sends their answers. */
 
-import { type Clock, pause, timeOf } from '../../../base/clock.ts';
-import type { Log } from '../../../base/logging/log.ts';
+import { pause, timeOf } from '../../../base/clock.ts';
 import { redact } from '../../../base/logging/redact.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { FleetError } from '../../../machine/updates/source/fleet-error.ts';
+import type { ComponentContext } from '../../component.ts';
 import { seal } from '../format/envelope.ts';
 import { pathOf } from '../format/layout.ts';
 import { requestSchema, type SiteRequest } from '../format/orders.ts';
@@ -16,15 +16,12 @@ import type { SiteAccess } from '../site-identity.ts';
 import { RequestLog } from './request-log.ts';
 import { type ActionServices, type Result, runAction } from './run-action.ts';
 
-export interface RunnerOptions extends ActionServices {
+export interface RunnerOptions extends ActionServices, Pick<ComponentContext, 'clock' | 'log' | 'signal'> {
   /** The file with the recent requests. */
   readonly file: string;
   readonly bootId: string;
   readonly clusterId: string;
   readonly machineId: string;
-  readonly clock: Clock;
-  readonly log: Log;
-  readonly signal: AbortSignal;
 }
 
 /** Further requests are refused while this many run. */

@@ -11,7 +11,8 @@ import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { namespaceOf } from '../../../kubernetes/controllers/testing/open-cluster.ts';
 import type { RunningComponent, Server } from '../../component.ts';
 import { openSites } from '../../images/testing/open-sites.ts';
-import { start } from '../start.ts';
+import { componentClient } from '../../runner/rights.ts';
+import { start, userAgent } from '../start.ts';
 
 const names = ['oslo-1', 'oslo-2', 'oslo-3'];
 
@@ -47,6 +48,7 @@ export async function runSite(t: Test, siteKey: string) {
     const running = await start(
       node.context({
         server: { handleAs },
+        client: componentClient({ handleAs }, userAgent),
         clock,
         status: async () => ({ ...node.status(), system: system as never }),
         addons: async () => ({ addons }) as never,
@@ -57,7 +59,10 @@ export async function runSite(t: Test, siteKey: string) {
     node.running = { ...running, calls: Object.assign(site.calls, running.calls) };
   }
   const term = api.openTerm();
-  machines.get(names[0]!)!.lead!({ ...term, clock }, { handleAs });
+  machines.get(names[0]!)!.lead!(
+    { ...term, clock, client: componentClient({ handleAs }, userAgent) },
+    { handleAs },
+  );
   const { client, lines } = api;
   return Object.assign(state, {
     cluster: api,

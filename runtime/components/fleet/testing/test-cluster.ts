@@ -46,6 +46,7 @@ export class TestCluster {
         addons: {},
       }),
       credentials: () => ({ clusterId: 'cluster', privateKey: name }),
+      client: this.client,
       nodeName: () => name,
       members: { ownRole: () => 'voter', known: () => (this.hasQuorum ? [] : null) },
       serving: { obstacle: this.hasQuorum ? null : 'no quorum' },
@@ -57,7 +58,7 @@ export class TestCluster {
 
   /** Starts a machine from its disk. */
   async boot(name = this.running[0]!): Promise<SiteIdentity> {
-    const identity = new SiteIdentity(this.contextOf(name), this.client);
+    const identity = new SiteIdentity(this.contextOf(name));
     await identity.refresh();
     return identity;
   }
@@ -67,7 +68,7 @@ export class TestCluster {
     const machines: SiteIdentity[] = [];
     for (const name of this.running) machines.push(await this.boot(name));
     const leader = machines[0]!;
-    const source = new ConfigurationSource(this.client, this.contextOf(this.running[0]!));
+    const source = new ConfigurationSource(this.contextOf(this.running[0]!));
     let problem: string | null = null;
     for (let before: unknown; before !== leader.site;) {
       before = leader.site;

@@ -5,8 +5,8 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { repeat } from '../../../base/repeat.ts';
-import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
+import type { Term } from '../../component.ts';
 import { imageCalls } from '../calls.ts';
 import { askNode } from '../peers/fetch-blobs.ts';
 import { type ImageSite, memberNames, sharingOf } from '../site.ts';
@@ -23,22 +23,20 @@ type Obstacle = 'unshared' | 'unanswered';
 
 export class Spares {
   readonly #site: ImageSite;
-  readonly #term: ControllerContext;
   /** By the name of the record: the situation in which it was checked, and when to check it again. */
   readonly #checked = new Map<string, { readonly situation: string; readonly dueAt: number }>();
 
-  constructor(site: ImageSite, term: ControllerContext) {
+  /** @param site its signal aborts when this node no longer leads */
+  constructor(site: ImageSite) {
     this.#site = site;
-    this.#term = term;
   }
 
-  async run(): Promise<void> {
-    const { informers, clock, log, signal } = this.#term;
+  async run({ informers }: Term): Promise<void> {
     const [pods, nodes] = [informers.of(resources.pods), informers.of(resources.nodes)];
     await this.#site.catalog.informer.synced;
     const pauses = { minPauseMilliseconds: 5_000, everyMilliseconds: retryMilliseconds };
     const failure = 'the copies of pulled images could not be checked';
-    await repeat({ clock, log, signal, watches: [pods, nodes], ...pauses, failure }, async () => {
+    await repeat({ ...this.#site, watches: [pods, nodes], ...pauses, failure }, async () => {
       if (memberNames(this.#site).length < copies) return;
       const architectures = new Map(
         nodes.lister.all().map(({ metadata, status }) => [metadata.name, status?.nodeInfo?.architecture]),
@@ -76,7 +74,7 @@ export class Spares {
   }
 
   async #secure(use: Use, before: SiteImage | undefined, usedOnDay: number): Promise<SiteImage | Obstacle> {
-    const [site, { signal }] = [this.#site, this.#term];
+    const site = this.#site;
     const isSame = before?.pulled?.imageId === use.pulled.imageId;
     const parts = isSame ? before : await this.#describe(use);
     if (typeof parts === 'string') return parts;
@@ -88,9 +86,9 @@ export class Spares {
       members.filter(site.members.isOnline),
     )) {
       if (keepers.length === copies) break;
-      await imageCalls.send(site, node, 'images.keepSpare', { blobs: parts.blobs }, signal).then(
+      await imageCalls.send(site, node, 'images.keepSpare', { blobs: parts.blobs }, site.signal).then(
         () => keepers.push(node),
-        () => signal.throwIfAborted(),
+        () => site.signal.throwIfAborted(),
       );
     }
     if (keepers.length === 0) return 'unanswered';

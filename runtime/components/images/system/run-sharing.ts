@@ -26,14 +26,7 @@ export async function runSharing(
   site: ImageSite,
   { informers, clock, log, signal }: Pick<ControllerContext, 'informers' | 'clock' | 'log' | 'signal'>,
 ): Promise<void> {
-  const trials = openInformer({
-    client: site.client,
-    of: trialRecords,
-    clock,
-    log,
-    signal,
-    random: randomFraction,
-  });
+  const trials = openInformer({ ...site, signal, of: trialRecords, random: randomFraction });
   const wanting = [trials, ...workloadResources.map((resource) => informers.of(resource))];
   const nodes = informers.of(resources.nodes);
   await site.catalog.informer.synced;

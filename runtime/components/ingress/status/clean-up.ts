@@ -8,7 +8,7 @@ import { ApiError } from '../../../kubernetes/api/status.ts';
 import { type Resource, resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform, removalOf, type Write } from '../../../kubernetes/client/writes.ts';
 import { isOfGateway } from '../../../kubernetes/network/services/service-elements.ts';
-import type { NodeServices } from '../../component.ts';
+import type { CleanUpContext } from '../../component.ts';
 import {
   className,
   controllerName,
@@ -22,12 +22,11 @@ import { classAnnotation } from '../routes/gateway-address.ts';
 import { serviceRef } from './own-objects.ts';
 import { hasSourceRanges } from './own-services.ts';
 import { conditionsOf, ifChanged, isOwnParent, statusWrite } from './plan-status.ts';
-import { ingressClient, markWrite } from './run-status.ts';
+import { markWrite } from './run-status.ts';
 
 const disabled = { code: 'Pending', message: 'the addon is disabled; run "trivet enable ingress"' };
 
-export async function cleanUp({ server, clock }: Pick<NodeServices, 'server' | 'clock'>): Promise<void> {
-  const client = ingressClient(server);
+export async function cleanUp({ client, clock }: Omit<CleanUpContext, 'deleteData'>): Promise<void> {
   const list = <Type>(of: Resource<Type>) =>
     client.list({ ...of, namespace: '' }).then(
       ({ items }) => items,

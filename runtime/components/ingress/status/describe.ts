@@ -1,7 +1,8 @@
 /** The lines of `trivet addons` about the ingress. Pure. */
 
+import { hasCondition } from '../../../kubernetes/api/objects/object-state.ts';
 import { keyOf } from '../../../kubernetes/client/object-ref.ts';
-import { isMarked, isReady } from '../../ingress-api/serving-nodes.ts';
+import { isMarked } from '../../ingress-api/serving-nodes.ts';
 import { isRemark } from '../route-problems.ts';
 import { titleOf } from '../routes/route.ts';
 import { addressesOf, type ClusterView, floatingAddresses } from './addresses.ts';
@@ -18,7 +19,7 @@ export function describeIngress(view: ClusterView | null): readonly string[] {
     requestedAddress,
   } = view;
   const addresses = addressesOf(view);
-  const starting = nodes.filter((node) => isReady(node) && !isMarked(node)).map(keyOf);
+  const starting = nodes.filter((node) => hasCondition(node, 'Ready') && !isMarked(node)).map(keyOf);
   return [
     addresses.length > 0 && `Ports 80 and 443 of ${addresses.join(', ')}`,
     hasLoadBalancer &&

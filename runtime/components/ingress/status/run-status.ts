@@ -9,31 +9,23 @@ import type { Typed } from '../../../kubernetes/api/objects/object-bytes.ts';
 import type { Node } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { ApiError } from '../../../kubernetes/api/status.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
-import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { eventRecorder } from '../../../kubernetes/client/machinery/record-events.ts';
 import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform, type Write } from '../../../kubernetes/client/writes.ts';
-import type { ComponentContext, Server } from '../../component.ts';
+import type { ComponentContext, Term } from '../../component.ts';
 import { gatewayGroup } from '../../ingress-api/gateway-api.ts';
 import { isMarked, servingAnnotation } from '../../ingress-api/serving-nodes.ts';
-import { componentClient } from '../../runner/rights.ts';
 import { addressesOf, type ClusterView } from './addresses.ts';
 import { planOwnObjects } from './own-objects.ts';
 import { planStatus } from './plan-status.ts';
 
 const retryMilliseconds = 5_000;
 
-export function ingressClient(server: Server): ApiClient {
-  return componentClient(server, 'trivet-ingress/1');
-}
-
 export function runStatus(
-  { informers, clock, log, signal }: ControllerContext,
-  server: Server,
+  { informers, client, clock, log, signal }: Term,
   inputs: readonly Input[],
   observe: () => ClusterView | null,
 ): Promise<void> {
-  const client = ingressClient(server);
   const send = writer(client, log, signal);
   const record = eventRecorder({ client, component: 'trivet-ingress', clock, log });
   const definitions = informers.of(resources.customResourceDefinitions, {
@@ -67,11 +59,11 @@ export function runStatus(
 
 /** @param observe `isServing` is null while it is unknown */
 export function markNode(
-  { server, clock, log, signal }: ComponentContext,
+  { client, clock, log, signal }: ComponentContext,
   applied: Input,
   observe: () => { readonly node: Typed<Node> | null; readonly isServing: boolean | null },
 ): Promise<void> {
-  const send = writer(ingressClient(server), log, signal);
+  const send = writer(client, log, signal);
   return repeat({ clock, signal, watches: [applied] }, async () => {
     const { node, isServing } = observe();
     const bootId = node?.status?.nodeInfo?.bootID;

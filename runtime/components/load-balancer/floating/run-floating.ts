@@ -12,17 +12,11 @@ import { openHelperSession } from './helper-session.ts';
 import { readSiteLinks, type SiteLink } from './site-links.ts';
 import { type Group, timingOf } from './timing.ts';
 
-export interface Floating {
-  readonly keeper: Pick<AddressKeeper, 'check' | 'held' | 'unheld' | 'warnings'>;
-  /** Call this after the signal has aborted. */
-  readonly stop: (addresses: 'keep' | 'release') => Promise<void>;
-}
-
 /** Listing the interfaces costs time for each pod, so it is not done in every tick. */
 const linksTicks = 8;
 const stopMilliseconds = 1_000;
 
-export function runFloating(context: ComponentContext, group: Group, wanted: () => Wanted | null): Floating {
+export function runFloating(context: ComponentContext, group: Group, wanted: () => Wanted | null) {
   const { config, store, serving, members, clock, log, signal } = context;
   const { clusterId, nodeId } = context.credentials();
   const timing = timingOf(group, config().datastore.electionMilliseconds);
@@ -47,7 +41,8 @@ export function runFloating(context: ComponentContext, group: Group, wanted: () 
   });
   return {
     keeper,
-    stop: async (addresses) => {
+    /** Call this after the signal has aborted. */
+    stop: async (addresses: 'keep' | 'release') => {
       const limit = clock.after(stopMilliseconds, session.close);
       if (addresses === 'release') await keeper.tick(new Map());
       limit();

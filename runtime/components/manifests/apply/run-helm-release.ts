@@ -1,15 +1,12 @@
 /** Carries out the steps of a Helm release until one must wait. `manifests-keeper.ts` calls it. */
-import type { Clock } from '../../../base/clock.ts';
-import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
+
+import type { ComponentContext } from '../../component.ts';
 import type { HelmRelease, HookStep } from '../plan/plan-helm-releases.ts';
 import { planHook } from '../plan/plan-hook.ts';
 import type { Apply } from '../plan/plan-manifests.ts';
 import type { HelmProgress, Refusal } from './inventory.ts';
 
-export interface HelmContext {
-  readonly client: ApiClient;
-  readonly clock: Clock;
-  readonly signal: AbortSignal;
+export interface HelmContext extends Pick<ComponentContext, 'client' | 'clock' | 'signal'> {
   readonly setId: string;
   /** The ordinary objects that this round could not apply. */
   readonly refused: readonly Refusal[];

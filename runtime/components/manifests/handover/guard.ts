@@ -10,6 +10,7 @@ import type { ControllerContext } from '../../../kubernetes/client/controller-co
 import { keyOf, refIn, resources, splitKey } from '../../../kubernetes/client/object-ref.ts';
 import { formatGate, gateAnnotation, gateOf } from '../../../kubernetes/controllers/volumes/handover-gate.ts';
 import { writtenClaims } from '../../../kubernetes/controllers/writers/claim-use.ts';
+import { annotate } from '../../annotate.ts';
 import { recordingMilliseconds } from '../../contacts/calls.ts';
 import { hasEnded } from '../../problems/application-problems.ts';
 import type { KeeperOptions } from '../apply/manifests-keeper.ts';
@@ -219,8 +220,9 @@ export class DataGuard {
         planGate(handover, writersOf(handover, this.pods.all()).filter(isOfTask), start.revisions);
       const text = gate ? formatGate({ ...gate, owner: inventory }) : null;
       if (annotationOf(claim, gateAnnotation) === (text ?? '')) continue;
-      const body = { metadata: { annotations: { [gateAnnotation]: text } } };
-      await client.patch(refIn(resources.persistentVolumeClaims, claim.metadata), { kind: 'merge', body });
+      await annotate(client, refIn(resources.persistentVolumeClaims, claim.metadata), {
+        [gateAnnotation]: text,
+      });
     }
   }
 }

@@ -3,7 +3,7 @@
  * before they are applied. This lets the next leader finish the work, and recognize outdated revisions.
  */
 
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import * as z from 'zod';
 import { backoff } from '../../../base/backoff.ts';
 import { messageOf } from '../../../base/message-of.ts';
@@ -14,6 +14,7 @@ import type { ManifestSource } from '../../../config/manifests-schema.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
+import { secretText } from '../../own-secret.ts';
 import { inventoryOf, namespace } from '../apply/inventory.ts';
 import { type ManifestsOptions, runManifests } from '../run-manifests.ts';
 import {
@@ -105,7 +106,7 @@ class SourceFollower {
     this.#options = options;
     this.#store = openStoredList(options.client, inventoryOf(options.source.name), sourceListRecord);
     const { pollSeconds: _, login: __, ...decisive } = options.source;
-    this.#settings = createHash('sha256').update(JSON.stringify(decisive)).digest('hex');
+    this.#settings = hash('sha256', JSON.stringify(decisive));
   }
 
   /** Rejects with `SourceError` or `ApiError`. */
@@ -161,10 +162,7 @@ async function readCredentials(client: ApiClient, { login }: ManifestSource): Pr
   if (login === undefined) return null;
   const secret = await client.find({ ...resources.secrets, namespace, name: login });
   // A value from a file usually ends with a line break.
-  const read = (key: string): string =>
-    Buffer.from(secret?.data?.[key] ?? '', 'base64')
-      .toString('utf8')
-      .replace(/\r?\n$/, '');
+  const read = (key: string): string => secretText(secret, key).replace(/\r?\n$/, '');
   if (read('password') !== '') return { username: read('username'), password: read('password') };
   throw new SourceError(
     `There is no Secret ${namespace}/${login} with a password: kubectl create secret generic -n ${namespace} ${login} --from-literal=username=NAME --from-file=password=FILE`,

@@ -5,7 +5,6 @@
 
 import { gzipSync } from 'node:zlib';
 import * as z from 'zod';
-import type { Clock } from '../../../base/clock.ts';
 import { existsSync, statSync } from '../../../base/host/files.ts';
 import type { Log } from '../../../base/logging/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
@@ -17,6 +16,7 @@ import type { Node } from '../../../kubernetes/api/schemas/generated/types/api-c
 import { isWitnessNode } from '../../../kubernetes/api/witness-node.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
+import type { Term } from '../../component.ts';
 import { factsIn, type SystemFacts } from '../../nodes/system-facts.ts';
 import { imageInventory, inventoryRef } from '../apply/inventory.ts';
 import { trialStateIn } from '../state/stored-trial.ts';
@@ -156,9 +156,8 @@ function readOrReport(file: string, log: Log): readonly ApiObject[] {
  * cluster has no copy. Runs until `signal` aborts.
  */
 export async function shareImageManifests(
-  client: ApiClient,
+  { client, clock, log, signal }: Pick<Term, 'client' | 'clock' | 'log' | 'signal'>,
   { file, sources, hash }: OwnManifests,
-  { clock, log, signal }: { readonly clock: Clock; readonly log: Log; readonly signal: AbortSignal },
 ): Promise<void> {
   if (hash === null) return;
   const copy = openStoredList(client, imageInventory, imageListRecord);

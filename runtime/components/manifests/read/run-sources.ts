@@ -20,7 +20,6 @@ const checkMilliseconds = 2_000;
 
 /** Runs until `context.signal` aborts. */
 export async function runSources(context: ControllerContext, options: SourcesOptions): Promise<void> {
-  const { clock, log, signal } = context;
   const running = new Map<string, { readonly source: ManifestSource; readonly task: Task }>();
   let settled: readonly ManifestSource[] | null = null;
   const step = async (): Promise<void> => {
@@ -38,5 +37,5 @@ export async function runSources(context: ControllerContext, options: SourcesOpt
     settled = wanted;
   };
   const failure = 'the sources of manifests wait for the next attempt';
-  await repeat({ clock, log, signal, everyMilliseconds: checkMilliseconds, failure }, step);
+  await repeat({ ...context, everyMilliseconds: checkMilliseconds, failure }, step);
 }

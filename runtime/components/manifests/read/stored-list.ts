@@ -22,30 +22,19 @@ export interface Stored<About> {
 }
 
 /** All functions reject with `ApiError`. */
-export interface StoredList<About> {
-  /** Reads only the facts about the list, not its objects. Null if there is no list. */
-  readonly about: () => Promise<About | null>;
-  /** Returns the same value as long as the Secret is unchanged. Null if there is no list. */
-  readonly read: () => Promise<Stored<About> | null>;
-  /** @param packed a `List` as JSON, compressed by gzip */
-  readonly write: (about: About, packed: Uint8Array) => Promise<void>;
-  /** Replaces only the facts. */
-  readonly describe: (about: About) => Promise<void>;
-}
+export type StoredList<About> = ReturnType<typeof openStoredList<About>>;
 
 /** @param record declares the facts, as the annotation `trivet/manifests` */
-export function openStoredList<About>(
-  client: ApiClient,
-  name: string,
-  record: StoredRecord<About, null>,
-): StoredList<About> {
+export function openStoredList<About>(client: ApiClient, name: string, record: StoredRecord<About, null>) {
   const of = { ...resources.secrets, namespace };
   const findMetadata = async (): Promise<ApiObject | null> =>
     (await client.list({ ...of, metadataOnly: true, fieldSelector: `metadata.name=${name}` })).items[0] ??
     null;
   let known: { readonly version: string; readonly stored: Stored<About> | null } | null = null;
   return {
+    /** Reads only the facts about the list, not its objects. Null if there is no list. */
     about: async () => decodeFromOrNull(await findMetadata(), record),
+    /** Returns the same value as long as the Secret is unchanged. Null if there is no list. */
     read: async () => {
       const version = (await findMetadata())?.metadata.resourceVersion;
       if (version === undefined) return null;
@@ -53,11 +42,13 @@ export function openStoredList<About>(
         known = { version, stored: decode(await client.get({ ...of, name }), record) };
       return known.stored;
     },
-    describe: async (about) => {
+    /** Replaces only the facts. */
+    describe: async (about: About) => {
       const metadata = { annotations: entryFor(record, about) };
       await client.patch({ ...of, name }, { kind: 'merge', body: { metadata } });
     },
-    write: async (about, packed) => {
+    /** @param packed a `List` as JSON, compressed by gzip */
+    write: async (about: About, packed: Uint8Array) => {
       const secret = {
         apiVersion: 'v1',
         kind: 'Secret',

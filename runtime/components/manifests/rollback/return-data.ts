@@ -21,6 +21,7 @@ import {
   restoreAnnotation,
   restoreIdOf,
 } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
+import { annotate } from '../../annotate.ts';
 import { inventoryRef, keysIn } from '../apply/inventory.ts';
 import type { KeeperOptions } from '../apply/manifests-keeper.ts';
 import { type Handover, type ReleaseData, setsOf } from '../handover/record.ts';
@@ -180,7 +181,8 @@ export async function settleSnapshots(
     if (isOwn && !keptSets.includes(snapshotSetOf(claim)) && !isDeleted(claim))
       await perform(client, removalOf(resources.persistentVolumeClaims, claim));
     if (restoreIdOf(claim) !== holdOf(inventory)) continue;
-    const body = { metadata: { annotations: { [restoreAnnotation]: null } } };
-    await client.patch(refIn(resources.persistentVolumeClaims, claim.metadata), { kind: 'merge', body });
+    await annotate(client, refIn(resources.persistentVolumeClaims, claim.metadata), {
+      [restoreAnnotation]: null,
+    });
   }
 }

@@ -2,11 +2,11 @@
 
 import type { ValidParams } from '../../../admin/methods.ts';
 import { AdminRefusal } from '../../../admin/server.ts';
-import type { Clock } from '../../../base/clock.ts';
 import { randomUUID } from '../../../base/host/random.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
+import type { ComponentContext } from '../../component.ts';
 import { isConfirmed } from '../../volumes/disks/requests.ts';
 import { fleetInventory, imageInventory, inventoryOf } from '../apply/inventory.ts';
 import { needsExamination } from '../handover/record.ts';
@@ -41,9 +41,9 @@ interface NamedList {
   readonly request: TrialRequest | null;
 }
 
-export interface RequestSite extends Pick<TrialSite, 'snapshots'> {
-  readonly clock: Clock;
-  readonly signal: AbortSignal;
+export interface RequestSite
+  extends Pick<TrialSite, 'snapshots'>,
+    Pick<ComponentContext, 'clock' | 'signal'> {
   readonly clusterName: () => string;
 }
 

@@ -49,7 +49,9 @@ export async function openSite(t: Test, directory: string) {
     const file = path.join(directory, `${name}.json`);
     const items = image?.maps.map((name) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } }));
     if (items !== undefined) writeFileSync(file, JSON.stringify({ items }));
+    const stopping = new AbortController();
     const manifests = openManifests({
+      signal: stopping.signal,
       server,
       clock,
       log,
@@ -62,7 +64,7 @@ export async function openSite(t: Test, directory: string) {
       clusterSources: () => state.sources,
       fetchSource: (request) => fetchSource(request).finally(() => (state.fetches += 1)),
     });
-    t.teardown(manifests.stop);
+    t.teardown(() => stopping.abort());
     await client.create(resources.nodes, { apiVersion: 'v1', kind: 'Node', metadata: { name } });
     /** Publishes the facts of the image that the machine runs. */
     const publish = async (version: string, hash: string | null): Promise<void> => {

@@ -43,14 +43,8 @@ export interface TrialSite {
   readonly lastLines: (pods: readonly Pod[]) => Promise<string>;
 }
 
-export interface TrialSites {
-  readonly snapshots: TrialSite['snapshots'];
-  readonly of: (term: ControllerContext) => TrialSite;
-  /** Returns the checks that have failed on this node, and the problems that `show` got. */
-  readonly problems: () => readonly Problem[];
-}
-
-export function openTrialSites(services: ComponentContext): TrialSites {
+/** `problems` returns the checks that have failed on this node, and the problems that `show` got. */
+export function openTrialSites(services: ComponentContext) {
   const { server } = services;
   const failed = new Map<string, readonly Problem[]>();
   const shown = new Map<string, readonly Problem[]>();

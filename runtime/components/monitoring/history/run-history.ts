@@ -1,37 +1,26 @@
 /** Checks each ready copy once in every interval, and stores the problems. Runs on the leading node. */
 import { messageOf } from '../../../base/message-of.ts';
 import { repeat } from '../../../base/repeat.ts';
-import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
-import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
+import { addonSettings } from '../../../config/addons/list.ts';
 import { perform } from '../../../kubernetes/client/writes.ts';
-import type { Server } from '../../component.ts';
+import type { ComponentContext, Term } from '../../component.ts';
 import { type Copy, retentionOf, shortenedTo } from '../copies.ts';
-import type { Settings } from '../names.ts';
 import { applying, problemsOf, refOf } from '../objects/shared-objects.ts';
 import type { RunningCopies } from '../run-copies.ts';
 import { openCopy } from './ask-copy.ts';
 import { CopyKeeper } from './copy-keeper.ts';
 
-export interface HistoryOptions {
-  readonly client: ApiClient;
-  readonly server: Server;
-  readonly settings: () => Settings;
-  readonly running: RunningCopies;
-  readonly isOnline: (node: string) => boolean;
-}
-
 /** A copy is reported after this number of failed checks in a row. */
 const maxFailures = 3;
 
-export async function runHistory(context: ControllerContext, options: HistoryOptions): Promise<void> {
-  const { clock, signal, log } = context;
-  const { client, settings, running } = options;
+export async function runHistory(term: Term, context: ComponentContext, running: RunningCopies) {
+  const { client, clock, signal, log } = term;
   const checks = new Map<string, { readonly pod: string; readonly check: ReturnType<typeof openCheck> }>();
   const check = (copy: Copy) => {
     const [pod, key] = [copy.pod?.metadata.name ?? '', running.key()];
     if (!copy.isReady || key === null) return [];
     if (checks.get(copy.name)?.pod !== pod)
-      checks.set(copy.name, { pod, check: openCheck(context, options, copy, key) });
+      checks.set(copy.name, { pod, check: openCheck(term, context, copy, key) });
     return checks.get(copy.name)?.check(copy) ?? [];
   };
   let stored: string | null = null;
@@ -49,17 +38,19 @@ export async function runHistory(context: ControllerContext, options: HistoryOpt
           return null;
         },
       );
-    const interval = rounds++ < 2 ? 5_000 : settings().intervalSeconds * 1000;
+    const interval =
+      rounds++ < 2 ? 5_000 : addonSettings(context.config(), 'monitoring').intervalSeconds * 1000;
     return Math.max(1_000, began + interval - clock.now());
   });
 }
 
 function openCheck(
-  { clock, log }: ControllerContext,
-  { client, server, settings, isOnline }: HistoryOptions,
+  { client, clock, log }: Term,
+  { server, config, members: { isOnline } }: ComponentContext,
   { pod, claim, node }: Copy,
   key: string,
 ): (copy: Copy) => Promise<readonly string[]> {
+  const settings = () => addonSettings(config(), 'monitoring');
   const keeper = new CopyKeeper({
     ask: openCopy(server, { pod: pod?.metadata.name ?? '', key }),
     node: node ?? '',

@@ -3,8 +3,6 @@
  * it cannot, it still asks to join, and the cluster decides whether its protocol is enough.
  */
 import type { SystemStatus } from '../../../admin/protocol.ts';
-import type { Clock } from '../../../base/clock.ts';
-import type { Log } from '../../../base/logging/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { compareVersions } from '../../../base/version-order.ts';
 import type {
@@ -12,12 +10,13 @@ import type {
   UpdateAnswer,
   UpdateRequest,
 } from '../../../cluster/enrolment/update-exchange.ts';
+import type { ComponentContext } from '../../component.ts';
 import { hasFailed } from '../../nodes/system-facts.ts';
 import type { OpenBytes } from '../download.ts';
 
 export type OfferedVersion = NonNullable<UpdateAnswer['update']> & { readonly roots: readonly string[] };
 
-export interface BlankMachine {
+export interface BlankMachine extends Pick<ComponentContext, 'clock' | 'log'> {
   readonly readSystem: () => SystemStatus | null;
   /** The number of the root document in the image; 0 if it has none. */
   readonly root: number;
@@ -27,8 +26,6 @@ export interface BlankMachine {
   readonly download: (offered: OfferedVersion, openBytes: OpenBytes) => Promise<string>;
   /** Installs the file as root, which checks its signature, and restarts. */
   readonly install: (file: string, offered: OfferedVersion) => Promise<void>;
-  readonly clock: Clock;
-  readonly log: Log;
 }
 
 /** A machine asks to join after this time without a new byte, and after this time in a trial. */

@@ -89,7 +89,6 @@ export async function openSite(
   const lead = () => {
     const term = openTerm();
     void runRollout(term, {
-      client,
       health: async () => ({ health: problems }),
       startedAtMilliseconds: Number.NEGATIVE_INFINITY,
       cluster: () => ({

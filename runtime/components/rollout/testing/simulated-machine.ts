@@ -79,7 +79,9 @@ export class SimulatedMachine {
 
   #start(): { readonly stop: () => void } {
     const { client, clock, log, source } = this.#options;
-    return startOwnMachine({
+    const stopping = new AbortController();
+    startOwnMachine({
+      signal: stopping.signal,
       client,
       clock,
       log,
@@ -107,5 +109,6 @@ export class SimulatedMachine {
         },
       },
     });
+    return { stop: () => stopping.abort() };
   }
 }

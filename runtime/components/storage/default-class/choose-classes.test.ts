@@ -50,22 +50,26 @@ const context = openContext({
   signal: ending.signal,
 });
 let isEnabled: boolean | undefined;
-const chooser = new ClassChooser(context, {
-  client,
-  members: () => members,
-  settings: () => ({ expect: 3, isEnabled }),
-  enableAddon: async () => {
-    isEnabled = true;
+const chooser = new ClassChooser(
+  { ...context, client },
+  {
+    members: () => members,
+    settings: () => ({ expect: 3, isEnabled }),
+    enableAddon: async () => {
+      isEnabled = true;
+    },
   },
-});
+);
 void repeat({ ...context, everyMilliseconds: 1_000, failure: 'no class' }, () => chooser.round());
 runClaimBinding(context);
-runVolumes(context, {
-  client,
-  clusterId: 'cluster',
-  members: () => members,
-  settings: () => ({ enabled: isEnabled === true, replaceAfterSeconds: 600 }),
-});
+runVolumes(
+  { ...context, client },
+  {
+    clusterId: 'cluster',
+    members: () => members,
+    settings: () => ({ enabled: isEnabled === true, replaceAfterSeconds: 600 }),
+  },
+);
 
 function claimOf(name: string, storage = '1Gi', spec = {}, metadata = {}): ApiObject {
   return {

@@ -4,7 +4,6 @@ import type { ApiObject, ClaimObject } from '../../../kubernetes/api/objects/obj
 import type { StorageClass } from '../../../kubernetes/api/schemas/generated/types/api-storage-v1.ts';
 import { defaultClassFor } from '../../../kubernetes/apiserver/admission/default-classes.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
-import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { Durations } from '../../../kubernetes/client/machinery/durations.ts';
 import { controllerOf } from '../../../kubernetes/client/machinery/ownership.ts';
 import { defineResource, keyOf, resources } from '../../../kubernetes/client/object-ref.ts';
@@ -16,14 +15,14 @@ import {
   replicatedClass,
   replicatedProvisioner,
 } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
+import type { Term } from '../../component.ts';
 import { factsIn } from '../../nodes/system-facts.ts';
 import { requestedBytesOf, whyRefused } from '../leader/plan-claim.ts';
-import { claimKeys, StorageView } from '../leader/site.ts';
+import { claimKeys, followStorage, StorageView } from '../leader/site.ts';
 import { maxVolumes } from '../volume-object.ts';
 import { type Candidate, type ObservedChoice, planClass } from './plan-class.ts';
 
 export interface ChoiceOptions {
-  readonly client: ApiClient;
   /** Null while no leader answers. */
   readonly members: () => readonly Member[] | null;
   /** `isEnabled` is undefined if nobody has enabled or disabled the addon. */
@@ -49,25 +48,18 @@ const operators = [
 ] as const;
 
 export class ClassChooser {
-  readonly #context: ControllerContext;
+  readonly #context: Term;
   readonly #options: ChoiceOptions;
   readonly #durations: Durations;
   readonly #informers;
   /** The resource version of the last claim that was written. */
   #written = '0';
 
-  constructor(context: ControllerContext, options: ChoiceOptions) {
-    const { informers, clock } = context;
+  constructor(context: Term, options: ChoiceOptions) {
     this.#context = context;
     this.#options = options;
-    this.#durations = new Durations(clock.now);
-    this.#informers = {
-      volumes: informers.of(resources.persistentVolumes),
-      claims: informers.of(resources.persistentVolumeClaims),
-      classes: informers.of(resources.storageClasses),
-      nodes: informers.of(resources.nodes),
-      pods: informers.of(resources.pods),
-    };
+    this.#durations = new Durations(context.clock.now);
+    this.#informers = followStorage(context);
   }
 
   async round(): Promise<void> {
@@ -116,7 +108,7 @@ export class ClassChooser {
 
   async #store(claim: ClaimObject, storageClassName: string, mark: string): Promise<void> {
     const object = withAnnotations(withClass(claim, storageClassName), { [choiceAnnotation]: mark });
-    const stored = await this.#options.client.update<unknown>(resources.persistentVolumeClaims, object);
+    const stored = await this.#context.client.update<unknown>(resources.persistentVolumeClaims, object);
     this.#written = stored.metadata.resourceVersion ?? '0';
   }
 
@@ -152,7 +144,7 @@ export class ClassChooser {
       // The data of an ephemeral volume ends with its pod.
       controllerOf(claim)?.kind === 'Pod' ||
       volumesFor(withClass(claim, 'local'), this.#informers.volumes.lister.all()).length > 0 ||
-      (await isReplicatedByApplication(this.#options.client, claim))
+      (await isReplicatedByApplication(this.#context.client, claim))
     );
   }
 

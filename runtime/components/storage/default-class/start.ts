@@ -8,32 +8,27 @@ import { repeat } from '../../../base/repeat.ts';
 import { awaitsClass, choiceAnnotation } from '../../../kubernetes/api/objects/class-marks.ts';
 import type { ObjectLike } from '../../../kubernetes/api/objects/object-bytes.ts';
 import type { PersistentVolumeClaim } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
-import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
-import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { keyOf, resources } from '../../../kubernetes/client/object-ref.ts';
-import type { ComponentContext, RunningComponent, Server } from '../../component.ts';
-import { componentClient } from '../../runner/rights.ts';
+import type { ComponentContext, RunningComponent, Term } from '../../component.ts';
 import type { ClassChooser } from './choose-classes.ts';
 import { mayReplicate } from './may-replicate.ts';
 
 const roundMilliseconds = 1_000;
 
 export function start(context: ComponentContext): RunningComponent {
-  const client = clientOf(context.server);
   return {
-    lead: (term, tracked) => lead(context, term, clientOf(tracked)),
+    lead: (term) => lead(context, term),
     clusterProblems: async () => {
       if (!mayReplicate(context)) return [];
-      const { items } = await client.list({ ...resources.persistentVolumeClaims, namespace: '' });
+      const { items } = await context.client.list({ ...resources.persistentVolumeClaims, namespace: '' });
       return items.flatMap(problemsOf);
     },
   };
 }
 
-function lead({ config, members }: ComponentContext, term: ControllerContext, client: ApiClient): void {
+function lead({ config, members }: ComponentContext, term: Term): void {
   const open = async (): Promise<ClassChooser> =>
     new (await import('./choose-classes.ts')).ClassChooser(term, {
-      client,
       members: members.known,
       settings: () => ({ expect: config().cluster.expect, isEnabled: config().addons.storage?.enabled }),
       enableAddon: () =>
@@ -66,8 +61,4 @@ export function problemsOf(claim: ObjectLike<PersistentVolumeClaim>): readonly P
       advice: `Free space or add a disk, and then run: trivet volumes move ${key} --to-class replicated`,
     }),
   ];
-}
-
-function clientOf(server: Server): ApiClient {
-  return componentClient(server, 'trivet-default-class/1');
 }

@@ -29,12 +29,15 @@ for (const { name } of members) {
 const ending = new AbortController();
 t.teardown(() => ending.abort());
 const log = createLog((line) => t.fail(line), 'warn');
-runVolumes(openContext({ server, clock, log, random: () => 0, signal: ending.signal }), {
-  client,
-  clusterId: 'cluster',
-  members: () => members,
-  settings: () => ({ enabled: true, replaceAfterSeconds: 600 }),
-});
+const context = openContext({ server, clock, log, random: () => 0, signal: ending.signal });
+runVolumes(
+  { ...context, client },
+  {
+    clusterId: 'cluster',
+    members: () => members,
+    settings: () => ({ enabled: true, replaceAfterSeconds: 600 }),
+  },
+);
 
 function createClaim(name: string, storage: string, change: object = {}) {
   const annotations = {

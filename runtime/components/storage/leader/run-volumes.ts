@@ -4,8 +4,6 @@ import { repeat } from '../../../base/repeat.ts';
 import { growsByItself } from '../../../kubernetes/api/objects/class-marks.ts';
 import type { ApiObject, ClaimObject, VolumeObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { isDeleted } from '../../../kubernetes/api/objects/object-state.ts';
-import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
-import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { Durations } from '../../../kubernetes/client/machinery/durations.ts';
 import { nodeOf } from '../../../kubernetes/client/machinery/pod-state.ts';
 import { eventRecorder, type RecordEvent } from '../../../kubernetes/client/machinery/record-events.ts';
@@ -19,6 +17,7 @@ import {
   type VolumeRecord,
   volumeHealthRecord,
 } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
+import type { Term } from '../../component.ts';
 import { grownSize, neededAnnotation } from '../growth.ts';
 import { ownClass } from '../own-class.ts';
 import { originOf, titleOf, withRecord } from '../volume-object.ts';
@@ -27,11 +26,10 @@ import type { Machine } from './placement.ts';
 import { planClaim, requestedBytesOf, volumeNameOf, whyRefused } from './plan-claim.ts';
 import { isFenced, isMisplaced, isStranded, wantsFastFailover } from './plan-pods.ts';
 import { isStalled, type ObservedVolume, planVolume } from './plan-volume.ts';
-import { isReleased, StorageView } from './site.ts';
+import { followStorage, isReleased, StorageView } from './site.ts';
 import { measureStalled, stalledAnnotation } from './stalled-times.ts';
 
 export interface VolumesOptions {
-  readonly client: ApiClient;
   readonly clusterId: string;
   /** Null while no leader answers. */
   readonly members: () => readonly Member[] | null;
@@ -44,14 +42,14 @@ const misplacedMilliseconds = 20_000;
 /** Events expire, so that of a waiting claim is repeated. */
 const remindMilliseconds = 600_000;
 
-export function runVolumes(context: ControllerContext, options: VolumesOptions): void {
+export function runVolumes(context: Term, options: VolumesOptions): void {
   const keeper = new VolumeKeeper(context, options);
   const failure = 'the replicated volumes wait for the next round';
   void repeat({ ...context, everyMilliseconds: roundMilliseconds, failure }, () => keeper.round());
 }
 
 export class VolumeKeeper {
-  readonly #context: ControllerContext;
+  readonly #context: Term;
   readonly #options: VolumesOptions;
   readonly #durations: Durations;
   readonly #tell: RecordEvent;
@@ -59,19 +57,12 @@ export class VolumeKeeper {
   /** The resource version of the last volume that was written. */
   #written = '0';
 
-  constructor(context: ControllerContext, options: VolumesOptions) {
-    const { informers, clock, log } = context;
+  constructor(context: Term, options: VolumesOptions) {
     this.#context = context;
     this.#options = options;
-    this.#durations = new Durations(clock.now);
-    this.#tell = eventRecorder({ client: options.client, component: replicatedProvisioner, clock, log });
-    this.#informers = {
-      volumes: informers.of(resources.persistentVolumes),
-      claims: informers.of(resources.persistentVolumeClaims),
-      classes: informers.of(resources.storageClasses),
-      nodes: informers.of(resources.nodes),
-      pods: informers.of(resources.pods),
-    };
+    this.#durations = new Durations(context.clock.now);
+    this.#tell = eventRecorder({ ...context, component: replicatedProvisioner });
+    this.#informers = followStorage(context);
   }
 
   async round(): Promise<void> {
@@ -106,9 +97,8 @@ export class VolumeKeeper {
   }
 
   async #makeClass(): Promise<null> {
-    const { client, settings } = this.#options;
-    if (settings().enabled && this.#informers.classes.lister.byKey('replicated') === null)
-      await perform(client, { kind: 'create', of: resources.storageClasses, object: ownClass });
+    if (this.#options.settings().enabled && this.#informers.classes.lister.byKey('replicated') === null)
+      await perform(this.#context.client, { kind: 'create', of: resources.storageClasses, object: ownClass });
     return null;
   }
 
@@ -136,7 +126,7 @@ export class VolumeKeeper {
     const { metadata, ...rest } = next === null ? volume : withRecord(volume, next);
     const annotations = { ...metadata.annotations, ...notes };
     const object = { ...rest, metadata: { ...metadata, annotations } };
-    return await this.#options.client.update<unknown>(resources.persistentVolumes, object);
+    return await this.#context.client.update<unknown>(resources.persistentVolumes, object);
   }
 
   #observe(
@@ -169,7 +159,8 @@ export class VolumeKeeper {
   }
 
   async #move(pod: ApiObject, site: StorageView): Promise<null> {
-    const { client, clusterId } = this.#options;
+    const { client } = this.#context;
+    const { clusterId } = this.#options;
     const { uid = '' } = pod.metadata;
     const ref = refIn(resources.pods, pod.metadata);
     if (isFenced(pod, site, clusterId)) {
@@ -185,8 +176,8 @@ export class VolumeKeeper {
   }
 
   async #provision(claim: ClaimObject, site: StorageView): Promise<ApiObject | null> {
-    const { client, clusterId, settings } = this.#options;
-    const { clock, random } = this.#context;
+    const { clusterId, settings } = this.#options;
+    const { client, clock, random } = this.#context;
     const storageClass = this.#informers.classes.lister.byKey(claim.spec?.storageClassName ?? '');
     if (storageClass?.provisioner !== replicatedProvisioner || !settings().enabled) return null;
     if (claim.spec?.volumeName || isDeleted(claim)) return null;

@@ -5,7 +5,9 @@ import type {
   PodObject,
   VolumeObject,
 } from '../../../kubernetes/api/objects/object-bytes.ts';
+import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { hasEnded } from '../../../kubernetes/client/machinery/pod-state.ts';
+import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { fitOf } from '../../../kubernetes/controllers/daemon-sets/node-fit.ts';
 import type { Member } from '../../../kubernetes/controllers/nodes/watch-nodes.ts';
 import { holderOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
@@ -95,4 +97,15 @@ export function claimKeys(pod: PodObject): readonly string[] {
 
 export function isReleased(volume: ApiObject): boolean {
   return holderOf(volume)?.state === 'released';
+}
+
+/** Returns the informers from which a leader builds its `StorageView` and chooses classes. */
+export function followStorage({ informers }: ControllerContext) {
+  return {
+    volumes: informers.of(resources.persistentVolumes),
+    claims: informers.of(resources.persistentVolumeClaims),
+    classes: informers.of(resources.storageClasses),
+    nodes: informers.of(resources.nodes),
+    pods: informers.of(resources.pods),
+  };
 }

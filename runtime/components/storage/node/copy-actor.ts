@@ -1,10 +1,10 @@
 /** Carries out the steps of `plan-copy.ts`. */
 
-import { type Clock, pause } from '../../../base/clock.ts';
+import { pause } from '../../../base/clock.ts';
 import type { AskHelper } from '../../../base/helper.ts';
-import type { Log } from '../../../base/logging/log.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import type { TrashContext } from '../../../kubernetes/node/volumes/trash.ts';
+import type { ComponentContext } from '../../component.ts';
 import { copyOn } from '../arbiter.ts';
 import { isDetached } from '../device.ts';
 import { titleOf } from '../volume-object.ts';
@@ -24,7 +24,7 @@ const resizeMilliseconds = 5_000;
 const pollMilliseconds = 100;
 
 /** The parts that all copies of a node share. */
-export interface StorageNode {
+export interface StorageNode extends Pick<ComponentContext, 'clock' | 'log' | 'signal'> {
   readonly name: string;
   readonly clusterId: string;
   readonly directories: Directories & { readonly run: string };
@@ -33,9 +33,6 @@ export interface StorageNode {
   readonly ask: AskHelper;
   readonly isOnline: (node: string) => boolean;
   readonly hasQuorum: () => boolean;
-  readonly clock: Clock;
-  readonly log: Log;
-  readonly signal: AbortSignal;
 }
 
 export function trashOf({ directories, ask, log }: StorageNode): TrashContext {

@@ -3,14 +3,13 @@
  * different moments, so a block counts only if it has stayed different, and unchanged on both, for longer
  * than a write can take.
  */
-import { type Clock, pause } from '../../../base/clock.ts';
+import { pause } from '../../../base/clock.ts';
+import type { ComponentContext } from '../../component.ts';
 import { pieceBlocks } from '../calls.ts';
 
-export interface ComparedPair {
+export interface ComparedPair extends Pick<ComponentContext, 'clock' | 'signal'> {
   /** Returns the checksums of both copies. Rejects unless the copies are mirrored. */
   readonly read: (first: number, count: number) => Promise<readonly [own: string, other: string]>;
-  readonly clock: Clock;
-  readonly signal: AbortSignal;
 }
 
 export interface Differences {

@@ -11,6 +11,7 @@ import type { VolumeRecord } from '../../../kubernetes/controllers/volumes/repli
 import type { WriteRules } from '../../../kubernetes/network/kept-tables.ts';
 import type { NodeNetwork } from '../../../kubernetes/node/network/node-network.ts';
 import { firstAddress } from '../../../kubernetes/node/network/ranges.ts';
+import { provideSecret } from '../../own-secret.ts';
 import { peerOf } from '../arbiter.ts';
 import { firstPort, maxVolumes } from '../volume-object.ts';
 import type { Link } from './drbd.ts';
@@ -42,17 +43,8 @@ export class Links {
 
   /** Creates the key if it is missing. */
   async readKey(): Promise<void> {
-    const { namespace, name } = keyRef;
-    const data = { key: randomBytes(32).toString('base64') };
-    const secret =
-      (await this.#client.find(keyRef)) ??
-      (await this.#client.create(resources.secrets, {
-        kind: 'Secret',
-        apiVersion: 'v1',
-        metadata: { namespace, name },
-        data,
-        immutable: true,
-      }));
+    const make = () => ({ data: { key: randomBytes(32).toString('base64') }, immutable: true });
+    const secret = await provideSecret(this.#client, keyRef, make);
     this.#key = secret.data?.key ?? '';
   }
 

@@ -12,6 +12,7 @@ import { ConfigError } from '../../../kubernetes/node/container/config-error.ts'
 import { Quorum } from '../../../kubernetes/node/local-copy/quorum.ts';
 import type { RunningNode } from '../../../kubernetes/node/start-node.ts';
 import { directoryForNewVolumes } from '../../../kubernetes/node/volumes/volume-data.ts';
+import { annotate } from '../../annotate.ts';
 import type { ComponentContext } from '../../component.ts';
 import { storageCalls } from '../calls.ts';
 import { neededAnnotation, planNeed } from '../growth.ts';
@@ -32,11 +33,7 @@ const choreMilliseconds = 5_000;
 const checksumsMilliseconds = 300_000;
 
 /** Resolves when the kernel and the node's network are ready; with null if the component has stopped. */
-export async function runNode(
-  context: ComponentContext,
-  running: RunningNode,
-  api: ApiClient,
-): Promise<Replicas | null> {
+export async function runNode(context: ComponentContext, running: RunningNode): Promise<Replicas | null> {
   const { config, members, clock, log, signal } = context;
   mkdirSync(runDirectory, { recursive: true });
   const network = await running.network;
@@ -46,7 +43,7 @@ export async function runNode(
   const { clusterId } = context.credentials();
   const pods = path.join(config().dataDirectory, 'pods');
   const quorum = new Quorum(context.serving, clock, signal);
-  const client = quorum.guard(api);
+  const client = quorum.guard(context.client);
   const informers = openInformers({ client, clock, random: randomFraction, log, signal });
   const volumes = informers.of(resources.persistentVolumes);
   const own = informers.of(resources.nodes, { fieldSelector: `metadata.name=${name}` });
@@ -113,6 +110,6 @@ async function reportNeed(node: StorageNode, client: ApiClient, { name, actor }:
   const asked = Number(volume?.metadata.annotations?.[neededAnnotation] ?? '') || 0;
   const needed = planNeed(statfsSync(actor.mount.point), record.fileSystemBytes, asked);
   if (needed === asked) return;
-  const body = { metadata: { annotations: { [neededAnnotation]: needed === 0 ? null : String(needed) } } };
-  await client.patch(refIn(resources.persistentVolumes, { name }), { kind: 'merge', body });
+  const text = needed === 0 ? null : String(needed);
+  await annotate(client, refIn(resources.persistentVolumes, { name }), { [neededAnnotation]: text });
 }

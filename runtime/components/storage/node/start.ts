@@ -11,8 +11,7 @@ import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { leftoverOf } from '../../../kubernetes/controllers/volumes/copy-marks.ts';
 import { recordOf, replicationOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
-import type { ComponentContext, RunningComponent, Server } from '../../component.ts';
-import { componentClient } from '../../runner/rights.ts';
+import type { ComponentContext, RunningComponent } from '../../component.ts';
 import { storageCalls } from '../calls.ts';
 import { explainDifferences } from '../comparison.ts';
 import { runVolumes } from '../leader/run-volumes.ts';
@@ -23,6 +22,8 @@ import { runNode } from './run-node.ts';
 
 export { rights } from '../rights.ts';
 
+export const userAgent = 'trivet-storage/1';
+
 declare module '../../component.ts' {
   interface UsableComponents {
     readonly 'replicated-volumes': RunningComponent & Required<Pick<RunningComponent, 'waitsFor'>>;
@@ -30,20 +31,18 @@ declare module '../../component.ts' {
 }
 
 export async function start(context: ComponentContext): Promise<RunningComponent> {
-  const { config, server, serving, members } = context;
+  const { config, client, serving, members } = context;
   const { node } = await context.use('containers');
   const { clusterId } = context.credentials();
-  const client = clientOf(server);
   const settings = () => addonSettings(config(), 'storage');
   const known = () => (serving.obstacle === null ? members.known() : null);
   let replicas: Replicas | null = null;
   if (node !== null && hasPrograms())
-    void runNode(context, node, client).then((started) => {
+    void runNode(context, node).then((started) => {
       replicas = started;
     });
   return {
-    lead: (term, tracked) =>
-      runVolumes(term, { client: clientOf(tracked), clusterId, members: known, settings }),
+    lead: (term) => runVolumes(term, { clusterId, members: known, settings }),
     waitsFor: () => {
       if (node === null || isLocalNode || replicas !== null) return null;
       return hasPrograms() ? (whyKernelWaits() ?? 'The network of pods is starting.') : lacksDrbd;
@@ -91,8 +90,4 @@ export async function readVolumeProblems(client: ApiClient): Promise<readonly Pr
       ...problemIf('VolumeCopiesDiffer', subject, record && explainDifferences(record, titleOf(volume))),
     ];
   });
-}
-
-export function clientOf(server: Server): ApiClient {
-  return componentClient(server, 'trivet-storage/1');
 }

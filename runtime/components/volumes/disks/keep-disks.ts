@@ -4,6 +4,7 @@ import { randomFraction } from '../../../base/host/random.ts';
 import type { Informer } from '../../../kubernetes/client/machinery/informer.ts';
 import { openInformers } from '../../../kubernetes/client/machinery/informers.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
+import { Semaphore } from '../../../kubernetes/node/pods/semaphore.ts';
 import { awaitsKey } from '../../../machine/disks/disk-orders.ts';
 import { diskPaths } from '../../../machine/disks/disk-paths.ts';
 import { diskCalls } from './calls.ts';
@@ -24,7 +25,7 @@ export class DiskKeeper {
   /** Opened when the node has its first volume. */
   #volumes: Informer | null = null;
   #dueMilliseconds = 0;
-  #work: Promise<unknown> = Promise.resolve();
+  readonly #tasks = new Semaphore(1);
   #clusterUid: string | null = null;
   #firstRevision: number | null = null;
   #found: readonly Entry[] = [];
@@ -42,8 +43,8 @@ export class DiskKeeper {
         (one) => one.name === name && (one.copy?.id ?? null) === copy,
       ),
     'volumes.stored': () => describeStored(this.#node()),
-    'volumes.revive': ({ id }) => this.#alone(() => reviveStored(this.#node(), id)),
-    'volumes.erase': ({ ids, record }) => this.#alone(() => eraseStored(this.#node(), ids, record)),
+    'volumes.revive': ({ id }) => this.#tasks.take(() => reviveStored(this.#node(), id)),
+    'volumes.erase': ({ ids, record }) => this.#tasks.take(() => eraseStored(this.#node(), ids, record)),
   });
 
   /** Call this every few seconds. */
@@ -62,7 +63,7 @@ export class DiskKeeper {
   }
 
   #look(): Promise<void> {
-    return this.#alone(async () => {
+    return this.#tasks.take(async () => {
       const node = this.#ready();
       const { name, clusterName, client } = node;
       const entries = listEntries(node.podsDirectory);
@@ -107,11 +108,5 @@ export class DiskKeeper {
     const node = this.#node();
     if (!this.#isReady()) throw new Error(`${node.name} has not mounted its disks yet.`);
     return node;
-  }
-
-  #alone<Result>(task: () => Promise<Result>): Promise<Result> {
-    const result = this.#work.then(task);
-    this.#work = result.catch(() => {});
-    return result;
   }
 }

@@ -44,7 +44,6 @@ export async function openSite(t: Test) {
     stop();
     term = openTerm();
     runCertificates(term, {
-      client,
       thread: { run } as CertificatesOptions['thread'],
       clusterName: 'edge',
       machineNames: () => ['node-1.local'],

@@ -30,17 +30,19 @@ export async function openIngresses({ directory, cleanUp }: SiteOptions): Promis
     passing: () => true,
   };
   const { client, term, create, get } = await openAddon(t as unknown as Test);
-  runCertificates(term, {
-    client,
-    thread: { run } as CertificatesOptions['thread'],
-    clusterName: 'bench',
-    ownHosts: () => [],
-    machineNames: () => machineNames,
-    listIngresses: async () => [],
-    settings: () => ({ ...addonSettings({ addons: {} }, 'certificates'), enabled: true }),
-    isClockSet: () => true,
-    isTimeAgreed: () => true,
-  });
+  runCertificates(
+    { ...term, client },
+    {
+      thread: { run } as CertificatesOptions['thread'],
+      clusterName: 'bench',
+      ownHosts: () => [],
+      machineNames: () => machineNames,
+      listIngresses: async () => [],
+      settings: () => ({ ...addonSettings({ addons: {} }, 'certificates'), enabled: true }),
+      isClockSet: () => true,
+      isTimeAgreed: () => true,
+    },
+  );
   const secrets = term.informers.of(resources.secrets, { metadataOnly: true }).lister;
   const ingresses = term.informers.of(ingressResources.ingresses).lister;
   let created = 0;

@@ -7,6 +7,7 @@ import type { Worker } from 'node:worker_threads';
 import { clearTimeout, setTimeout } from '../../../../base/host/time.ts';
 import { messageOf } from '../../../../base/message-of.ts';
 import { JobThread } from '../../../../base/threads/job-thread.ts';
+import { Semaphore } from '../../../../kubernetes/node/pods/semaphore.ts';
 import type * as fetching from './fetch-source.ts';
 import type { FetchOutcome, FetchRequest, FetchSource } from './fetched.ts';
 
@@ -15,10 +16,9 @@ const limitMilliseconds = 600_000;
 const tooSlow = 'Fetching has taken more than ten minutes: check the network, or make the source smaller.';
 
 export function fetchOnThread(start: () => Worker): FetchSource {
-  let last: Promise<unknown> = Promise.resolve();
+  const turns = new Semaphore(1);
   return (request, signal) => {
-    const outcome = last.then(() => fetchOnce(start, request, signal));
-    last = outcome;
+    const outcome = turns.take(() => fetchOnce(start, request, signal));
     // If the caller stops this source, resolve at once instead of waiting for the fetches that are queued.
     return new Promise((resolve) => {
       const abandon = (): void => resolve({ kind: 'unchanged' });
