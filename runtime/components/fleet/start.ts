@@ -118,8 +118,9 @@ class FleetNode {
     const { client, signal } = term;
     const { socket } = this.#context.config().admin;
     const openSite = async () => (await this.#context.use('images')).site;
-    this.images = new ImageKeeper(term, { openSite, intervalSeconds: this.#intervalSeconds });
-    const follower = new ConfigurationFollower(term, {
+    this.images = new ImageKeeper({ ...term, openSite, intervalSeconds: this.#intervalSeconds });
+    const follower = new ConfigurationFollower({
+      ...term,
       images: this.images,
       socket,
       site: trialSite,

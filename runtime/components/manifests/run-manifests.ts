@@ -71,7 +71,7 @@ const maxSilentFailures = 4;
 /** Runs until `context.signal` aborts. */
 export async function runManifests(context: ControllerContext, options: ManifestsOptions): Promise<void> {
   const { signal, clock, log } = context;
-  const follower = new ReleaseFollower(context, options);
+  const follower = new ReleaseFollower({ ...context, ...options });
   let failures = 0;
   await repeat({ clock, signal, watches: [follower.changes, ...(options.watches ?? [])] }, async () => {
     let problems: readonly Problem[] = [];
@@ -92,8 +92,7 @@ export async function runManifests(context: ControllerContext, options: Manifest
 }
 
 class ReleaseFollower {
-  readonly #context: ControllerContext;
-  readonly #options: ManifestsOptions;
+  readonly #context: ControllerContext & ManifestsOptions;
   readonly #store: TrialStore;
   readonly #guard: DataGuard;
   /** Fires when a pod may wait for the next step, or a Job has ended for which objects may wait. */
@@ -110,11 +109,10 @@ class ReleaseFollower {
   /** The value of `#ledSeconds` when the last long work ended. */
   #workEnd: number | null = null;
 
-  constructor(context: ControllerContext, options: ManifestsOptions) {
+  constructor(context: ControllerContext & ManifestsOptions) {
     this.#context = context;
-    this.#options = options;
-    this.#store = new TrialStore(options, context.log);
-    this.#guard = new DataGuard(context, options, this.changes.fire);
+    this.#store = new TrialStore(context);
+    this.#guard = new DataGuard(context, this.changes.fire);
     context.informers.of(resources.jobs).listen(({ old, next }) => {
       if (context.signal.aborted || this.#applied === null || !isFinished(next) || isFinished(old)) return;
       this.#applied.hasJobEnded = true;
@@ -125,7 +123,7 @@ class ReleaseFollower {
   /** Returns the pause before the next step; null if there was nothing to work on. */
   async step(): Promise<number | null> {
     const { signal, clock } = this.#context;
-    const list = await this.#options.list();
+    const list = await this.#context.list();
     if (list === null) return null;
     if (list.objects !== this.#offer?.list.objects || list.origin !== this.#offer.list.origin)
       this.#offer = { list, release: recordOf(list) };
@@ -141,8 +139,8 @@ class ReleaseFollower {
     const assessment = await applied.step(state);
     if (assessment === null || signal.aborted) return busyMilliseconds;
     this.#unready = assessment.unready;
-    await settleSnapshots(this.#context, this.#options, this.#keptSnapshots(state));
-    const evidence = { context: this.#context, site: this.#options.site, pods: this.#guard.pods };
+    await settleSnapshots(this.#context, this.#keptSnapshots(state));
+    const evidence = { context: this.#context, pods: this.#guard.pods };
     const { judged, ...tasks } = await judgeTasks(evidence, state, applied.objects, assessment);
     const findings = [...assessment.findings, ...this.#guard.findings(state)];
     const look = await this.#observe(state, offer, applied.list, { ...assessment, ...tasks, findings });
@@ -196,11 +194,11 @@ class ReleaseFollower {
     const { handovers, subjects = [] } = state.dataReturn ?? {};
     const result =
       handovers && release.data
-        ? await returnHandovers(this.#context, this.#options, release.data, {
+        ? await returnHandovers(this.#context, release.data, {
             lists,
             hasConsent: handovers === 'asked',
           })
-        : await returnData(this.#options, release, { lists, subjects });
+        : await returnData(this.#context, release, { lists, subjects });
     if (result.kind === 'pending') return busyMilliseconds / 2;
     const next = await this.#withKept(state, endDataReturn(state, result), applied, offer, result.outcome);
     await this.#labelDropped(applied, appliedRelease(next), offer);
@@ -230,8 +228,8 @@ class ReleaseFollower {
   async #switchTo(release: ReleaseRecord, offer: Offer): Promise<AppliedList> {
     if (this.#applied?.isOf(release)) return this.#applied;
     const list = await this.#store.loadApplied(release, offer);
-    await this.#options.onApplied?.(list);
-    this.#applied = new AppliedList(this.#context, this.#options, release, list);
+    await this.#context.onApplied?.(list);
+    this.#applied = new AppliedList(this.#context, release, list);
     return this.#applied;
   }
 
@@ -239,7 +237,7 @@ class ReleaseFollower {
   async #labelDropped(applied: AppliedList, { id }: ReleaseRecord, offer: Offer): Promise<void> {
     if (id === applied.id) return;
     const { objects } = await this.#store.load(id, offer);
-    await labelDroppedClaims(this.#options.client, applied.list.objects, objects).catch((error: unknown) =>
+    await labelDroppedClaims(this.#context.client, applied.list.objects, objects).catch((error: unknown) =>
       this.#context.log.warn({ error: messageOf(error) }, 'the PVCs that a release drops were not labelled'),
     );
   }
@@ -250,8 +248,7 @@ class ReleaseFollower {
     applied: ManifestList,
     assessment: Assessment,
   ): Promise<TrialObservation> {
-    const { client, inventory, site, restarts } = this.#options;
-    const { clock } = this.#context;
+    const { client, inventory, site, restarts, clock } = this.#context;
     const { trial } = state;
     const { release, list } = offer;
     // A longer gap is time without a quorum, which says nothing about a release.
@@ -265,9 +262,7 @@ class ReleaseFollower {
     if (!assessment.isWorking && this.#workedSeconds >= longWorkSeconds) this.#workEnd = this.#ledSeconds;
     this.#workedSeconds = assessment.isWorking ? this.#workedSeconds + times.elapsedSeconds : 0;
     const isPreparing = trial?.phase === 'prepare' && trial.release.id === release.id;
-    this.#preparation = isPreparing
-      ? (this.#preparation ?? new Preparation(this.#options, site, this.#context, applied))
-      : null;
+    this.#preparation = isPreparing ? (this.#preparation ?? new Preparation(this.#context, applied)) : null;
     const isCalm = findStarting(state, release, { ...assessment, ...times }) === undefined;
     const mayBegin = (prepared: Pick<TrialObservation, 'refusals' | 'awaitedImage'>): boolean =>
       imageToAwait(state, prepared) === null &&
@@ -288,7 +283,7 @@ class ReleaseFollower {
   }
 
   #track(state: TrialState, look: TrialObservation): TrialState {
-    const { restarts } = this.#options;
+    const { restarts } = this.#context;
     if (state.trial !== null) return state;
     const isDisturbed = restarts?.isDisturbed() || look.offered.id !== state.good.id;
     const { baseline, differences } = trackBaseline(state.baseline, this.#differences, look, isDisturbed);
@@ -309,7 +304,7 @@ class ReleaseFollower {
     if (!isNew && next.dataReturn === undefined) return next;
     const subjects = new Set(countedFindings(before, release, findings).map(({ subject }) => subject));
     const pods = [...subjects].flatMap((subject) => podsOf.get(objectIn(subject)) ?? []);
-    const log = await this.#options.site.lastLines(pods);
+    const log = await this.#context.site.lastLines(pods);
     if (next.dataReturn !== undefined) return { ...next, dataReturn: { ...next.dataReturn, log } };
     return { ...next, failures: next.failures.map((one) => (one === failure ? { ...one, log } : one)) };
   }

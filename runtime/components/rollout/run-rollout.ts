@@ -60,7 +60,7 @@ const retryMilliseconds = 300_000;
 
 /** Runs until `context.signal` aborts. */
 export async function runRollout(context: Term, options: RolloutOptions): Promise<void> {
-  const rollout = new Rollout(context, options);
+  const rollout = new Rollout({ ...context, ...options });
   const pauses = { minPauseMilliseconds, everyMilliseconds: busyMilliseconds };
   const failure = 'the update of the cluster waits for the next attempt';
   await repeat({ ...context, watches: [rollout.changes], ...pauses, failure }, async () =>
@@ -69,8 +69,7 @@ export async function runRollout(context: Term, options: RolloutOptions): Promis
 }
 
 class Rollout {
-  readonly #context: Term;
-  readonly #options: RolloutOptions;
+  readonly #context: Term & RolloutOptions;
   #index: ChannelIndex | null = null;
   /** The changes that the last read of the source has made to the state. */
   #lastRead: { readonly before: SourcePart; readonly after: SourcePart } | null = null;
@@ -90,9 +89,8 @@ class Rollout {
   #following: Promise<void> | null = null;
   readonly changes = new Trigger();
 
-  constructor(context: Term, options: RolloutOptions) {
+  constructor(context: Term & RolloutOptions) {
     this.#context = context;
-    this.#options = options;
   }
 
   /** Returns whether a machine is being updated. */
@@ -117,7 +115,7 @@ class Rollout {
     if (idle === null) return true;
     // Reading the health asks all nodes, so it is done only for a turn or return. It can take seconds.
     const isBusy = departureOf(state) !== null || departureOf(planRollout(idle).state) !== null;
-    const problems = isBusy ? await this.#options.health(trial) : { health: null };
+    const problems = isBusy ? await this.#context.health(trial) : { health: null };
     const look = isBusy ? await this.#observe(state, source, trial) : idle;
     if (look === null) return true;
     const observation = this.#stopwatch.measure({ ...look, ...problems }, clock.now());
@@ -148,10 +146,10 @@ class Rollout {
     const { informers, clock } = this.#context;
     const volumes = informers.of(resources.persistentVolumes);
     await volumes.synced;
-    const cluster = this.#options.cluster();
+    const cluster = this.#context.cluster();
     if (cluster === null) return null;
     const { members } = cluster;
-    const { automatic, rules, site, hasAddresses = false, ...windows } = this.#options.settings();
+    const { automatic, rules, site, hasAddresses = false, ...windows } = this.#context.settings();
     const isIdle = state.turn === null && !automatic && !state.startedByOperator;
     const byHand = isIdle ? 'Updates start only by hand (trivet update now).' : undefined;
     return {
@@ -171,7 +169,7 @@ class Rollout {
       hasWindows: windows.windows.length > 0,
       health: null,
       verdicts: verdictsIn(trial),
-      hasJustStarted: clock.now() - this.#options.startedAtMilliseconds < startMilliseconds,
+      hasJustStarted: clock.now() - this.#context.startedAtMilliseconds < startMilliseconds,
       phaseMilliseconds: 0,
       podsLeft: 0,
       refusal: this.#refusal,
@@ -209,7 +207,7 @@ class Rollout {
     this.#readAtMilliseconds = clock.now();
     try {
       const known = forSource(state, source);
-      const { index, roots } = await this.#options.read(source, known);
+      const { index, roots } = await this.#context.read(source, known);
       this.#index = index;
       this.#waitMilliseconds = readMilliseconds;
       this.#problem = null;

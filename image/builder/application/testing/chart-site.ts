@@ -62,15 +62,13 @@ export async function openChartSite(t: Test, directory: string) {
   };
   const keep = async (list: ManifestList): Promise<void> => {
     // Each version has a new leader, as after the restart of an update.
-    const keeper = new ManifestsKeeper(
-      context,
-      {
-        inventory: imageInventory,
-        inventories: async () => [imageInventory],
-        client: clientAs({ server, userAgent: `${imageInventory}/1` }, masterUser),
-      },
-      signLasting,
-    );
+    const keeper = new ManifestsKeeper({
+      ...context,
+      inventory: imageInventory,
+      inventories: async () => [imageInventory],
+      client: clientAs({ server, userAgent: `${imageInventory}/1` }, masterUser),
+      site: { sign: signLasting },
+    });
     for (const mode of ['trial', 'proven'] as const)
       await until(
         `${list.origin} is applied`,

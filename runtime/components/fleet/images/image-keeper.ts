@@ -36,18 +36,16 @@ interface Goal {
 }
 
 export class ImageKeeper {
-  readonly #context: Term;
-  readonly #options: KeeperOptions;
+  readonly #context: Term & KeeperOptions;
   readonly #pace: Pace;
   #goal: Goal | null = null;
   #working: Promise<void> | null = null;
   #site: ImageSite | null = null;
   #standing: { readonly id: string; readonly list: ManifestList | null } | null = null;
 
-  constructor(context: Term, options: KeeperOptions) {
+  constructor(context: Term & KeeperOptions) {
     this.#context = context;
-    this.#options = options;
-    this.#pace = new Pace(context.clock, options.intervalSeconds);
+    this.#pace = new Pace(context.clock, context.intervalSeconds);
   }
 
   problems(): readonly Problem[] {
@@ -104,7 +102,7 @@ export class ImageKeeper {
       goal.problem = problemOf('FleetImageLoading', subject, { title });
     };
     try {
-      this.#site ??= await this.#options.openSite();
+      this.#site ??= await this.#context.openSite();
       await installImage({ site: this.#site, bucket: goal.bucket, signal, onProgress }, image);
       return true;
     } catch (error) {

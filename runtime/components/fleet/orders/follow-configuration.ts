@@ -39,8 +39,7 @@ interface FollowOptions {
 const ownKey = 'addons.fleet';
 
 export class ConfigurationFollower {
-  readonly #context: Term;
-  readonly #options: FollowOptions;
+  readonly #context: Term & FollowOptions;
   readonly #store: StoredList<Accepted>;
   readonly #polls: Pace;
   readonly #writes: Pace;
@@ -52,13 +51,12 @@ export class ConfigurationFollower {
     readonly task: Task | null;
   } | null = null;
 
-  constructor(context: Term, options: FollowOptions) {
+  constructor(context: Term & FollowOptions) {
     this.#context = context;
-    this.#options = options;
     this.#store = openAccepted(context.client);
     this.#source = new ConfigurationSource(context);
-    this.#polls = new Pace(context.clock, options.intervalSeconds);
-    this.#writes = new Pace(context.clock, options.intervalSeconds);
+    this.#polls = new Pace(context.clock, context.intervalSeconds);
+    this.#writes = new Pace(context.clock, context.intervalSeconds);
   }
 
   get problem(): string | null {
@@ -71,7 +69,7 @@ export class ConfigurationFollower {
     const found = await this.#store.read();
     if (this.#context.signal.aborted) return;
     const stored = found && isAcceptedBy(found.about, site.key) ? found : null;
-    if (stored !== null) void this.#options.images.step(site.bucket, stored.about.images ?? []);
+    if (stored !== null) void this.#context.images.step(site.bucket, stored.about.images ?? []);
     if (stored !== this.#kept?.stored || site !== this.#kept.site) {
       await this.#kept?.task?.stop();
       this.#kept = { site, stored, task: stored && this.#keepApplied(site.key, stored) };
@@ -84,7 +82,7 @@ export class ConfigurationFollower {
     return this.#turns.take(async () =>
       applySettings(
         client,
-        this.#options.socket,
+        this.#context.socket,
         key,
         accepted && { ...accepted, settings: await settingsInForce(client, accepted.settings) },
       ),
@@ -92,8 +90,7 @@ export class ConfigurationFollower {
   }
 
   #keepApplied(key: SiteKey, { about, objects }: Stored<Accepted>): Task {
-    const { client } = this.#context;
-    const { site } = this.#options;
+    const { client, site } = this.#context;
     const list = {
       objects,
       mayBeEmpty: true,
@@ -101,10 +98,10 @@ export class ConfigurationFollower {
     };
     const inventories = async () => [imageInventory, ...(await reportedSources(client)).map(inventoryOf)];
     const whenReady = async () => {
-      await this.#options.ready;
+      await this.#context.ready;
       const { release, runs } = await readRevisions(client, about);
       const origins = { origin: originOf(release), ...(runs !== release && { runOrigin: originOf(runs) }) };
-      return await this.#options.images.admit({ ...list, ...origins }, about.images ?? []);
+      return await this.#context.images.admit({ ...list, ...origins }, about.images ?? []);
     };
     // `step` repeats a write that fails, and reports it.
     const onApplied = () => this.#writeSettings(key, about).catch(() => {});

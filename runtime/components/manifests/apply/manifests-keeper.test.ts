@@ -38,15 +38,14 @@ async function openSite(t: Test) {
     const term = new AbortController();
     const dependencies = { clock: fastClock(200), random: Math.random, log, signal: term.signal };
     const informers = openInformers({ client, ...dependencies });
-    const keeper = new ManifestsKeeper(
-      { ...openContext({ server, ...dependencies }), informers },
-      {
-        inventory: imageInventory,
-        inventories: async () => [imageInventory],
-        client: clientAs({ server, userAgent: `${imageInventory}/1` }, masterUser),
-      },
-      signLasting,
-    );
+    const keeper = new ManifestsKeeper({
+      ...openContext({ server, ...dependencies }),
+      informers,
+      inventory: imageInventory,
+      inventories: async () => [imageInventory],
+      client: clientAs({ server, userAgent: `${imageInventory}/1` }, masterUser),
+      site: { sign: signLasting },
+    });
     void (async () => {
       for (; !term.signal.aborted; await pause(dependencies.clock, 20_000, term.signal)) {
         checks += 1;

@@ -11,7 +11,6 @@ import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { stoppedIn } from '../../../kubernetes/controllers/writers/pending-upgrades.ts';
-import type { SignLasting } from '../../certificates/lasting-certificate.ts';
 import { chooseObjects } from '../plan/choose-objects.ts';
 import { observe } from '../plan/observe.ts';
 import { gainedClaims } from '../plan/order-writers.ts';
@@ -21,6 +20,7 @@ import { planRound } from '../plan/plan-round.ts';
 import type { KeepMode } from '../plan/round.ts';
 import type { ManifestList } from '../read/manifest-list.ts';
 import { type ListedTask, listTasks } from '../trial/tasks.ts';
+import type { TrialSite } from '../trial/trial-site.ts';
 import { provideValues } from './generated/site-values.ts';
 import {
   helmReleasesIn,
@@ -49,6 +49,11 @@ export interface KeeperOptions {
    * fields.
    */
   readonly client: ApiClient;
+}
+
+/** The parts with which a leader follows one list. */
+export interface ListContext<Site = TrialSite> extends ControllerContext, KeeperOptions {
+  readonly site: Site;
 }
 
 /** The result of one pass over a list. */
@@ -84,21 +89,17 @@ const interrupted: Round = { ...idle, isDone: false, tasks: null };
 const maxSilentFaults = 3;
 
 export class ManifestsKeeper {
-  readonly #context: ControllerContext;
-  readonly #options: KeeperOptions;
-  readonly #sign: SignLasting;
+  readonly #context: ListContext<Pick<TrialSite, 'sign'>>;
   readonly #applier: ObjectApplier;
   readonly #orphans: OrphanedWebhooks;
   /** The number of steps in a row that have ended with an error. */
   #faults = 0;
   readonly #spared = new Set<string>();
 
-  constructor(context: ControllerContext, options: KeeperOptions, sign: SignLasting) {
+  constructor(context: ListContext<Pick<TrialSite, 'sign'>>) {
     this.#context = context;
-    this.#options = options;
-    this.#sign = sign;
-    this.#applier = new ObjectApplier(context, options);
-    this.#orphans = new OrphanedWebhooks(options.client, context.clock);
+    this.#applier = new ObjectApplier(context);
+    this.#orphans = new OrphanedWebhooks(context);
   }
 
   async keep(list: ManifestList, mode: KeepMode): Promise<Round> {
@@ -122,7 +123,7 @@ export class ManifestsKeeper {
     { origin, runOrigin, objects }: ManifestList,
     problems: readonly Refusal[],
   ): Promise<void> {
-    const before = await this.#options.client.find(inventoryRef(this.#options.inventory));
+    const before = await this.#context.client.find(inventoryRef(this.#context.inventory));
     await this.#write(before, {
       origin,
       runOrigin,
@@ -138,8 +139,7 @@ export class ManifestsKeeper {
   async #keep(list: ManifestList, mode: KeepMode): Promise<Round> {
     const { origin, runOrigin, objects } = list;
     const forRuns = { ...list, origin: runOrigin ?? origin };
-    const { client, inventory } = this.#options;
-    const { clock, signal } = this.#context;
+    const { client, inventory, clock, signal } = this.#context;
     const setId = setIdOf(inventory);
     const before = await client.find(inventoryRef(inventory));
     const knownKeys = keysIn(before);
@@ -230,7 +230,7 @@ export class ManifestsKeeper {
   }
 
   async #observe({ origin, objects }: ManifestList, mode: KeepMode, inventory: ApiObject | null) {
-    const { client } = this.#options;
+    const { client } = this.#context;
     const chosen = chooseObjects(
       await observe(client, objects, keysIn(inventory)),
       origin,
@@ -238,7 +238,7 @@ export class ManifestsKeeper {
     );
     const values = await provideValues(chosen.wanted, {
       client,
-      sign: this.#sign,
+      sign: this.#context.site.sign,
       isRestored: mode === 'restored',
     });
     const wanted = chosen.wanted.map((one) => ({
@@ -253,7 +253,7 @@ export class ManifestsKeeper {
   }
 
   async #sharedKeys(): Promise<ReadonlySet<string>> {
-    const { client, inventory, inventories } = this.#options;
+    const { client, inventory, inventories } = this.#context;
     const others = (await inventories()).filter((name) => name !== inventory);
     return new Set(
       (await Promise.all(others.map((name) => client.find(inventoryRef(name))))).flatMap(keysIn),
@@ -264,7 +264,7 @@ export class ManifestsKeeper {
     const problems: Refusal[] = [];
     if (removals.length > 0)
       await spareData(
-        this.#options.client,
+        this.#context.client,
         new Set(removals.map(({ uid }) => uid)),
         mode === 'restored' || mode === 'trial',
       );
@@ -277,7 +277,7 @@ export class ManifestsKeeper {
 
   async #removeOne({ key, place, uid, awaitsPods }: Removal): Promise<Refusal | null> {
     try {
-      await this.#options.client.remove(place, {
+      await this.#context.client.remove(place, {
         uid,
         propagation: awaitsPods ? 'Foreground' : 'Background',
       });
@@ -294,7 +294,7 @@ export class ManifestsKeeper {
 
   /** Writes the inventory if its content has changed. Returns the stored inventory. */
   async #write(before: ApiObject | null, content: InventoryContent): Promise<ApiObject> {
-    const { client, inventory } = this.#options;
+    const { client, inventory } = this.#context;
     const body = makeInventory(inventory, content);
     if (before !== null && hasSameTexts(before, body) && isListedIn(before, content.stopped)) return before;
     return client.patch(inventoryRef(inventory), { kind: 'apply', body, force: true });

@@ -1,13 +1,11 @@
 /** Applies single objects for `manifests-keeper.ts`, and records events about them. */
 
 import { isDeepStrictEqual } from 'node:util';
-import type { Log } from '../../../base/logging/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { ApiError } from '../../../kubernetes/api/status.ts';
-import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
-import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { eventRecorder, type RecordEvent } from '../../../kubernetes/client/machinery/record-events.ts';
+import type { Term } from '../../component.ts';
 import { partOfLabel } from '../../manifest-labels.ts';
 import { isSecret, withField } from '../objects/edit-object.ts';
 import { beforeRecreate } from '../plan/fit-manifest.ts';
@@ -19,20 +17,16 @@ import { withoutQueries } from '../trial/read-rules.ts';
 import { lacksValues, type ObjectValues, withValues } from './generated/site-values.ts';
 import type { Refusal } from './inventory.ts';
 
-interface ApplierOptions {
-  readonly client: ApiClient;
-  readonly inventory: string;
-}
-
 /** A reason longer than this is truncated, because an API error can quote the whole object. */
 const maxReasonLength = 300;
+type Context = Pick<Term, 'client' | 'clock' | 'log'> & { readonly inventory: string };
+
 const contested = 'Another source has this object with other values: keep it in only one source. ';
 const overtaken = 'Somebody else has just changed it, so it is applied in the next round.';
 
 export class ObjectApplier {
   readonly checksums: KeyedChecksums;
-  readonly #log: Log;
-  readonly #options: ApplierOptions;
+  readonly #context: Context;
   readonly #record: RecordEvent;
   /**
    * For each manifest, the resource version after its last apply. The map's keys are compared by object
@@ -42,11 +36,11 @@ export class ObjectApplier {
   /** The last reason why an object was refused, by key, so that each event is written only once. */
   readonly #reported = new Map<string, string>();
 
-  constructor({ clock, log }: ControllerContext, options: ApplierOptions) {
-    this.checksums = new KeyedChecksums(options.client);
-    this.#log = log;
-    this.#options = options;
-    this.#record = eventRecorder({ client: options.client, component: options.inventory, clock, log });
+  constructor(context: Context) {
+    const { client, inventory, clock, log } = context;
+    this.checksums = new KeyedChecksums(client);
+    this.#context = context;
+    this.#record = eventRecorder({ client, component: inventory, clock, log });
   }
 
   /** Returns `WantedObject.appliedVersion`. */
@@ -69,7 +63,7 @@ export class ObjectApplier {
       const reason = (isContested ? contested : '') + reasonOf(error);
       if (this.#reported.get(key) !== reason) {
         this.#reported.set(key, reason);
-        this.#log.warn({ object: key }, `an object of the manifests is not applied: ${reason}`);
+        this.#context.log.warn({ object: key }, `an object of the manifests is not applied: ${reason}`);
         const message = `${key} is not applied: ${reason}`;
         await this.#record(live ?? inventory ?? body, { type: 'Warning', reason: 'NotApplied', message });
       }
@@ -87,7 +81,7 @@ export class ObjectApplier {
     const filled = withoutQueries(values ? withValues(keyed, values) : keyed);
     const adopts = values !== undefined && isSecret(filled);
     if (apply.job || !(adopts || keptFieldsOf(filled).length > 0)) return { ...apply, body: filled };
-    const live = await this.#options.client.find(apply.place);
+    const live = await this.#context.client.find(apply.place);
     if (live === null) return { ...apply, body: filled };
     if (adopts && !isDeepStrictEqual(live.data, values.observed?.data)) return null;
     const body = withField(
@@ -100,7 +94,7 @@ export class ObjectApplier {
   }
 
   async #send({ place, body, live, force, job }: Apply): Promise<ApiObject> {
-    const { client, inventory } = this.#options;
+    const { client, inventory } = this.#context;
     const patch = (object: ApiObject) => client.patch(place, { kind: 'apply', body: object, force });
     const again = withField(body, ['metadata', 'resourceVersion'], undefined);
     if (job?.action === 'replace') await this.#removeJob(place, live);
@@ -132,7 +126,7 @@ export class ObjectApplier {
    * Rejects while the Job still exists. A running Job stays until its pods are gone, so runs never overlap.
    */
   async #removeJob(place: Apply['place'], live: ApiObject | null): Promise<void> {
-    const { client } = this.#options;
+    const { client } = this.#context;
     await client.remove(place, {
       uid: live?.metadata.uid ?? '',
       propagation: isFinished(live) ? 'Background' : 'Foreground',

@@ -4,13 +4,12 @@
  * but those hooks do not run.
  */
 
-import type { Clock } from '../../../base/clock.ts';
 import type {
   ValidatingWebhook,
   ValidatingWebhookConfiguration,
 } from '../../../kubernetes/api/schemas/generated/types/api-admissionregistration-v1.ts';
-import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
+import type { Term } from '../../component.ts';
 import { partOfLabel } from '../../manifest-labels.ts';
 import { formatKey } from '../objects/object-key.ts';
 import type { Removal } from '../plan/plan-manifests.ts';
@@ -20,14 +19,12 @@ const group = 'admissionregistration.k8s.io';
 const maxWaitMilliseconds = 60_000;
 
 export class OrphanedWebhooks {
-  readonly #client: ApiClient;
-  readonly #clock: Clock;
+  readonly #context: Pick<Term, 'client' | 'clock'>;
   /** When each Service was first seen with such a webhook, by its key. */
   readonly #since = new Map<string, number>();
 
-  constructor(client: ApiClient, clock: Clock) {
-    this.#client = client;
-    this.#clock = clock;
+  constructor(context: Pick<Term, 'client' | 'clock'>) {
+    this.#context = context;
   }
 
   /**
@@ -42,7 +39,7 @@ export class OrphanedWebhooks {
     const withPods = new Set<Removal>();
     for (const service of services) if (await this.#hasPods(service)) withPods.add(service);
     const webhooks = await this.#pruneWebhooks(new Set(services.map(({ key }) => key)));
-    const now = this.#clock.now();
+    const now = this.#context.clock.now();
     const waits = (one: Removal): boolean =>
       withPods.has(one) && now - (this.#since.get(one.key) ?? -Infinity) < maxWaitMilliseconds;
     return [...webhooks, ...removals.filter((one) => !waits(one))];
@@ -50,11 +47,15 @@ export class OrphanedWebhooks {
 
   async #hasPods({ place }: Removal): Promise<boolean> {
     const selector = Object.entries(
-      (await this.#client.find(refIn(resources.services, { ...place })))?.spec?.selector ?? {},
+      (await this.#context.client.find(refIn(resources.services, { ...place })))?.spec?.selector ?? {},
     );
     if (selector.length === 0) return false;
     const labelSelector = selector.map((pair) => pair.join('=')).join(',');
-    const pods = await this.#client.list({ ...resources.pods, namespace: place.namespace, labelSelector });
+    const pods = await this.#context.client.list({
+      ...resources.pods,
+      namespace: place.namespace,
+      labelSelector,
+    });
     return pods.items.length > 0;
   }
 
@@ -63,17 +64,17 @@ export class OrphanedWebhooks {
     const found: Removal[] = [];
     for (const kind of ['MutatingWebhookConfiguration', 'ValidatingWebhookConfiguration']) {
       const of = { group, version: 'v1', resource: `${kind.toLowerCase()}s`, namespace: '' };
-      for (const object of (await this.#client.list<ValidatingWebhookConfiguration>(of)).items) {
+      for (const object of (await this.#context.client.list<ValidatingWebhookConfiguration>(of)).items) {
         const { name = '', uid = '', resourceVersion, labels } = object.metadata;
         const all = object.webhooks ?? [];
         const lost = all.map(serviceKeyOf).filter((key) => services.has(key));
         if (labels?.[partOfLabel] !== undefined || lost.length === 0) continue;
-        for (const key of lost) if (!this.#since.has(key)) this.#since.set(key, this.#clock.now());
+        for (const key of lost) if (!this.#since.has(key)) this.#since.set(key, this.#context.clock.now());
         const place = { ...of, name };
         const webhooks = all.filter((one) => !services.has(serviceKeyOf(one)));
         const body = { metadata: { resourceVersion }, webhooks };
         if (webhooks.length === 0) found.push({ key: formatKey({ ...of, kind, name }), place, uid });
-        else await this.#client.patch(place, { kind: 'merge', body });
+        else await this.#context.client.patch(place, { kind: 'merge', body });
       }
     }
     return found;

@@ -3,19 +3,21 @@ import type { ControllerContext } from '../../../kubernetes/client/controller-co
 import type { FingerprintOptions } from '../../release-snapshots.ts';
 import type { TrialSite } from '../trial/trial-site.ts';
 
-type Context = Pick<ControllerContext, 'clock' | 'signal'>;
+export interface SnapshotContext extends Pick<ControllerContext, 'clock' | 'signal'> {
+  readonly site: Pick<TrialSite, 'snapshots'>;
+}
 
 const fingerprintSeconds = 30;
 
 /** A claim that does not answer has null. */
 export async function readFingerprints(
-  context: Context,
-  site: Pick<TrialSite, 'snapshots'>,
+  context: SnapshotContext,
   claims: readonly string[],
   options?: FingerprintOptions,
 ): Promise<ReadonlyMap<string, string | null>> {
   const reads = claims.map(async (claim) => {
-    const read = async (signal: AbortSignal) => (await site.snapshots()).fingerprint(claim, signal, options);
+    const read = async (signal: AbortSignal) =>
+      (await context.site.snapshots()).fingerprint(claim, signal, options);
     return [claim, await withinSeconds(context, fingerprintSeconds, read).catch(() => null)] as const;
   });
   const fingerprints = new Map(await Promise.all(reads));
@@ -25,7 +27,7 @@ export async function readFingerprints(
 
 /** Rejects at the limit, even if the work does not heed its signal. */
 export async function withinSeconds<Result>(
-  { clock, signal }: Context,
+  { clock, signal }: SnapshotContext,
   seconds: number,
   work: (signal: AbortSignal) => Promise<Result>,
 ): Promise<Result> {

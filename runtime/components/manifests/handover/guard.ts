@@ -6,14 +6,13 @@ import { isDeepStrictEqual } from 'node:util';
 import { timeOf } from '../../../base/clock.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
-import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { keyOf, refIn, resources, splitKey } from '../../../kubernetes/client/object-ref.ts';
 import { formatGate, gateAnnotation, gateOf } from '../../../kubernetes/controllers/volumes/handover-gate.ts';
 import { writtenClaims } from '../../../kubernetes/controllers/writers/claim-use.ts';
 import { annotate } from '../../annotate.ts';
 import { recordingMilliseconds } from '../../contacts/calls.ts';
 import { hasEnded } from '../../problems/application-problems.ts';
-import type { KeeperOptions } from '../apply/manifests-keeper.ts';
+import type { ListContext } from '../apply/manifests-keeper.ts';
 import { reasonOf } from '../apply/object-applier.ts';
 import { annotationOf } from '../objects/annotations.ts';
 import { subjectOf } from '../objects/workloads.ts';
@@ -22,7 +21,6 @@ import { endWorkloads } from '../rollback/end-workloads.ts';
 import { noTime, type TrialState, unprovenOf } from '../state/state.ts';
 import type { Finding } from '../trial/observation.ts';
 import { withData } from '../trial/outcomes.ts';
-import type { TrialSite } from '../trial/trial-site.ts';
 import { readFingerprints, withinSeconds } from './fingerprints.ts';
 import { claimsOfPod, isPlaced, nextStep, planGate, revisionsOf, subjectOfPod, uidOf } from './plan-gate.ts';
 import type { Handover, ReleaseData } from './record.ts';
@@ -30,7 +28,6 @@ import { findShortClaims, shortageFindings, withoutCopyIfShort } from './short-d
 import { waitingServices } from './waiting-services.ts';
 import { WatchedPods } from './watched-pods.ts';
 
-type Options = KeeperOptions & { readonly site: TrialSite };
 type Start = NonNullable<ReleaseData['start']>;
 
 /** The cluster gets this long to begin stopping a writer, before the new pod joins it. */
@@ -43,19 +40,17 @@ const maxFingerprints = 50;
 
 export class DataGuard {
   readonly pods: WatchedPods;
-  readonly #context: ControllerContext;
-  readonly #options: Options;
+  readonly #context: ListContext;
   readonly #wake: () => void;
   readonly #contestedSince = new Map<string, number>();
   #stoppingSince: number | null = null;
   #recordedAt = -Infinity;
 
   /** @param wake is called when a pod of a guarded claim changes */
-  constructor(context: ControllerContext, options: Options, wake: () => void) {
+  constructor(context: ListContext, wake: () => void) {
     this.#context = context;
-    this.#options = options;
     this.#wake = wake;
-    this.pods = new WatchedPods(context, options.site);
+    this.pods = new WatchedPods(context);
   }
 
   /** Returns the state with what has happened; null while no object of the release may be applied. */
@@ -102,14 +97,14 @@ export class DataGuard {
   async #recordContacts(): Promise<void> {
     const { clock } = this.#context;
     if (clock.now() - this.#recordedAt < recordingMilliseconds / 20) return;
-    await this.#options.site.recordContacts();
+    await this.#context.site.recordContacts();
     this.#recordedAt = clock.now();
   }
 
   async #start(objects: readonly ApiObject[], stops: readonly string[]): Promise<Start | null> {
     const { clock } = this.#context;
     this.#stoppingSince ??= clock.now();
-    if (!(await endWorkloads(this.#options, stops)) && clock.now() - this.#stoppingSince < stopMilliseconds)
+    if (!(await endWorkloads(this.#context, stops)) && clock.now() - this.#stoppingSince < stopMilliseconds)
       return null;
     this.#stoppingSince = null;
     const pods = await this.#listPods(namespacesOf(objects));
@@ -120,7 +115,7 @@ export class DataGuard {
     return {
       revisions: revisionsOf(pods),
       fingerprints: Object.fromEntries(
-        await readFingerprints(this.#context, this.#options.site, claims, { question: 'lastCommit' }),
+        await readFingerprints(this.#context, claims, { question: 'lastCommit' }),
       ),
       earlier: [
         ...new Set(
@@ -134,7 +129,7 @@ export class DataGuard {
   async #readSchemas(objects: readonly ApiObject[]): Promise<ReleaseData['schemas']> {
     const pods = await this.#listPods(namespacesOf(objects));
     const claims = [...new Set(pods.flatMap(claimsOfPod))].slice(0, maxFingerprints);
-    const schemas = await readFingerprints(this.#context, this.#options.site, claims, { question: 'schema' });
+    const schemas = await readFingerprints(this.#context, claims, { question: 'schema' });
     return Object.fromEntries([...schemas].flatMap(([claim, schema]) => (schema ? [[claim, schema]] : [])));
   }
 
@@ -158,7 +153,6 @@ export class DataGuard {
     const [fingerprints, lacks] = await Promise.all([
       readFingerprints(
         this.#context,
-        this.#options.site,
         due.map(({ claim }) => claim),
       ),
       this.#finishCopies(due.filter((one) => one.copy !== null && steps.get(one) === 'copy')),
@@ -189,7 +183,7 @@ export class DataGuard {
     const lacks = new Map<string, string>();
     const passes = handovers.map(({ claim, copy }) =>
       withinSeconds(this.#context, lastPassSeconds, async (signal) =>
-        (await this.#options.site.snapshots()).finishSnapshots({ id: copy!, claims: [claim] }, signal),
+        (await this.#context.site.snapshots()).finishSnapshots({ id: copy!, claims: [claim] }, signal),
       ).catch((error: unknown) => lacks.set(claim, reasonOf(error))),
     );
     await Promise.all(passes);
@@ -199,14 +193,14 @@ export class DataGuard {
 
   async #listPods(namespaces: ReadonlySet<string>): Promise<readonly Pod[]> {
     const lists = [...namespaces].map((namespace) =>
-      this.#options.client.list({ ...resources.pods, namespace }),
+      this.#context.client.list({ ...resources.pods, namespace }),
     );
     return (await Promise.all(lists)).flatMap(({ items }) => items);
   }
 
   /** Makes the claims' gates fit the stored state. It sends no requests while they do. */
   async settleGates(state: TrialState, objects: readonly ApiObject[]): Promise<void> {
-    const { client, inventory } = this.#options;
+    const { client, inventory } = this.#context;
     const { handovers = [], start } = unprovenOf(state)?.release.data ?? {};
     const tasks = new Set(start ? objects.filter(isTask).map(subjectOf) : []);
     const isOfTask = (pod: Pod) => tasks.has(subjectOfPod(pod)) && !start?.earlier.includes(uidOf(pod));

@@ -2,28 +2,25 @@
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { booleanAt, textEntriesAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
-import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { hasFlag, unreadyAnnotation } from '../../../kubernetes/network/service-annotations.ts';
+import type { ListContext } from '../apply/manifests-keeper.ts';
 import { subjectOf } from '../objects/workloads.ts';
 import { isTask } from '../plan/plan-hook.ts';
-import type { TrialSite } from '../trial/trial-site.ts';
 import { claimsOfPod, isOld, isPlaced, subjectOfPod, uidOf } from './plan-gate.ts';
 import type { Handover, ReleaseData } from './record.ts';
 import { hasRun, hasShownService, mayHaveServed } from './served.ts';
 
 export class WatchedPods {
-  readonly #context: ControllerContext;
-  readonly #site: TrialSite;
+  readonly #context: ListContext;
   readonly #gone = new Map<string, Pod>();
   /** The pods that are gone, and whose contacts have been asked for. */
   readonly #judged = new Set<string>();
   #isListening = false;
   #onChange: ((pod: Pod) => void) | null = null;
 
-  constructor(context: ControllerContext, site: TrialSite) {
+  constructor(context: ListContext) {
     this.#context = context;
-    this.#site = site;
   }
 
   async watch(onChange: (pod: Pod) => void): Promise<void> {
@@ -72,7 +69,7 @@ export class WatchedPods {
       const isNew = subjects.has(subject) && !isOld(pod, revisions) && !data.served.includes(subject);
       const isOpen = isNew || data.handovers.some((one) => isOn(one) && one.servedBy === null);
       // An offline node may run the pod without telling.
-      const isSilent = isFinal && !isGone && !this.#site.isOnline(pod.spec?.nodeName ?? '');
+      const isSilent = isFinal && !isGone && !this.#context.site.isOnline(pod.spec?.nodeName ?? '');
       const hasServed =
         isOpen &&
         !tasks.has(subject) &&
@@ -80,7 +77,12 @@ export class WatchedPods {
           (isSilent && isReachableUnready(pod, objects)) ||
           ((isFinal || isGone) &&
             hasRun(pod) &&
-            mayHaveServed(pod, await this.#site.contactsOf(pod), isReachableUnready(pod, objects), now)));
+            mayHaveServed(
+              pod,
+              await this.#context.site.contactsOf(pod),
+              isReachableUnready(pod, objects),
+              now,
+            )));
       data = {
         ...data,
         served: isNew && hasServed ? [...data.served, subject] : data.served,

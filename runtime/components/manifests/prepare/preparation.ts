@@ -6,10 +6,9 @@ import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts'
 import { isDeleted } from '../../../kubernetes/api/objects/object-state.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { ApiError } from '../../../kubernetes/api/status.ts';
-import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { keyOf, resources } from '../../../kubernetes/client/object-ref.ts';
 import { describeInvalidRules, hasGeneratedValues } from '../apply/generated/declarations.ts';
-import type { KeeperOptions } from '../apply/manifests-keeper.ts';
+import type { KeeperOptions, ListContext } from '../apply/manifests-keeper.ts';
 import { reasonOf } from '../apply/object-applier.ts';
 import { withinSeconds } from '../handover/fingerprints.ts';
 import { planHandovers } from '../handover/plan-handovers.ts';
@@ -30,7 +29,6 @@ import { refusalFinding } from '../trial/assess-release.ts';
 import type { Finding, TrialObservation } from '../trial/observation.ts';
 import { readRules } from '../trial/read-rules.ts';
 import { incomparableAspects } from '../trial/serving.ts';
-import type { TrialSite } from '../trial/trial-site.ts';
 import { findAbandoned, findOutdatedClones } from './abandoned-claims.ts';
 import { claimsAtRisk, claimsToCopy } from './listed-claims.ts';
 
@@ -56,9 +54,7 @@ interface Moment {
 
 /** One leader's work for one release. The next leader begins again, so no backup or snapshot is old. */
 export class Preparation {
-  readonly #keeper: KeeperOptions;
-  readonly #site: TrialSite;
-  readonly #context: ControllerContext;
+  readonly #context: ListContext;
   readonly #applied: readonly ApiObject[];
   #refusals: readonly Finding[] | null = null;
   #backup: { readonly wait: string | null; readonly dueAt: number } = { wait: backingUp, dueAt: -Infinity };
@@ -72,10 +68,8 @@ export class Preparation {
   readonly handoverSets = new Set<string>();
   #handovers: Prepared['handovers'] | 'due' | 'copying' = 'due';
 
-  constructor(keeper: KeeperOptions, site: TrialSite, context: ControllerContext, applied: ManifestList) {
+  constructor(context: ListContext, applied: ManifestList) {
     this.#applied = asUpgrade(applied.objects);
-    this.#keeper = keeper;
-    this.#site = site;
     this.#context = context;
   }
 
@@ -84,10 +78,10 @@ export class Preparation {
     const { isCalm, mayBegin } = moment;
     const objects = asUpgrade(list.objects);
     this.#refusals ??= [
-      ...(await findRefusals(this.#keeper, objects)),
+      ...(await findRefusals(this.#context, objects)),
       ...(await this.#findAbandoned(objects)),
     ];
-    const [awaitedImage = null] = await this.#site.awaitedImages(images);
+    const [awaitedImage = null] = await this.#context.site.awaitedImages(images);
     if (rules.backupFirst && isCalm && clock.now() >= this.#backup.dueAt) void this.#backUp(objects);
     const prepared = {
       refusals: this.#refusals,
@@ -120,8 +114,8 @@ export class Preparation {
     objects: readonly ApiObject[],
     { readGood, unproven }: Moment,
   ): Promise<void> {
-    const { client } = this.#keeper;
-    const canGuard = await this.#site.guardsData();
+    const { client } = this.#context;
+    const canGuard = await this.#context.site.guardsData();
     const { items } = await client.list({ ...resources.persistentVolumeClaims, namespace: '' });
     // These rules have decided already what becomes of the data.
     const isGuarded = canGuard && undo !== 'always' && !undoData;
@@ -149,9 +143,9 @@ export class Preparation {
       const id = randomBytes(5).toString('hex');
       this.handoverSets.add(id);
       const begin = async (signal: AbortSignal) =>
-        (await this.#site.snapshots()).beginSnapshots(
+        (await this.#context.site.snapshots()).beginSnapshots(
           { id, claims: [one.claim] },
-          this.#keeper.inventory,
+          this.#context.inventory,
           signal,
         );
       const seconds = Math.max(1, Math.round((end - clock.now()) / 1_000));
@@ -163,8 +157,7 @@ export class Preparation {
   }
 
   async #takeSnapshots(objects: readonly ApiObject[]): Promise<void> {
-    const { client, inventory } = this.#keeper;
-    const { clock, signal } = this.#context;
+    const { client, inventory, clock, signal } = this.#context;
     const { count } = this.#attempts;
     this.#attempts = { count, dueAt: Infinity };
     const id = randomBytes(5).toString('hex');
@@ -172,7 +165,7 @@ export class Preparation {
     try {
       const { items } = await client.list({ ...resources.persistentVolumeClaims, namespace: '' });
       const set = { id, claims: claimsToCopy([...this.#applied, ...objects], items) };
-      const { takeSnapshots } = await this.#site.snapshots();
+      const { takeSnapshots } = await this.#context.site.snapshots();
       this.#snapshots =
         set.claims.length > 0 ? { ...set, madeAt: await takeSnapshots(set, inventory, signal) } : undefined;
       this.snapshotFailure = null;
@@ -183,7 +176,7 @@ export class Preparation {
   }
 
   async #findAbandoned(objects: readonly ApiObject[]): Promise<readonly Finding[]> {
-    const { items } = await this.#keeper.client.list({ ...resources.persistentVolumeClaims, namespace: '' });
+    const { items } = await this.#context.client.list({ ...resources.persistentVolumeClaims, namespace: '' });
     const bound = items.filter(({ spec }) => spec?.volumeName);
     const subjects = new Set(bound.map((claim) => `PersistentVolumeClaim ${keyOf(claim)}`));
     return [
@@ -199,7 +192,7 @@ export class Preparation {
 
   async #backUp(objects: readonly ApiObject[]): Promise<void> {
     this.#backup = { ...this.#backup, dueAt: Infinity };
-    this.#backup = await this.#site.backUp(claimsAtRisk([...this.#applied, ...objects])).then(
+    this.#backup = await this.#context.site.backUp(claimsAtRisk([...this.#applied, ...objects])).then(
       () => ({ wait: null, dueAt: Infinity }),
       (error: unknown) => ({
         wait: `It needs a backup first, which is tried every ten minutes. ${reasonOf(error)}`,

@@ -60,7 +60,7 @@ const maxProblemLength = 4_000;
 export async function followSource(context: ControllerContext, options: FollowOptions): Promise<void> {
   const { clock, log, signal } = context;
   const { source, client, onWarning } = options;
-  const follower = new SourceFollower(context, options);
+  const follower = new SourceFollower({ ...context, ...options });
   let failures = 0;
   let logged: string | null = null;
   await repeat({ clock, signal }, async () => {
@@ -94,25 +94,22 @@ function problemOf(error: unknown): string {
 class SourceFollower {
   /** The pause that the server has asked for at the last poll. */
   requestedMilliseconds = 0;
-  readonly #context: ControllerContext;
-  readonly #options: FollowOptions;
+  readonly #context: ControllerContext & FollowOptions;
   readonly #store: StoredList<About>;
   readonly #settings: string;
   #refused: FetchRequest['refused'];
   #kept: { readonly stored: Stored<About>; readonly task: Task } | null = null;
 
-  constructor(context: ControllerContext, options: FollowOptions) {
+  constructor(context: ControllerContext & FollowOptions) {
     this.#context = context;
-    this.#options = options;
-    this.#store = openStoredList(options.client, inventoryOf(options.source.name), sourceListRecord);
-    const { pollSeconds: _, login: __, ...decisive } = options.source;
+    this.#store = openStoredList(context.client, inventoryOf(context.source.name), sourceListRecord);
+    const { pollSeconds: _, login: __, ...decisive } = context.source;
     this.#settings = hash('sha256', JSON.stringify(decisive));
   }
 
   /** Rejects with `SourceError` or `ApiError`. */
   async poll(): Promise<void> {
-    const { client, source, fetchSource } = this.#options;
-    const { signal, log } = this.#context;
+    const { client, source, fetchSource, signal, log } = this.#context;
     this.requestedMilliseconds = 0;
     const stored = await this.#store.read();
     const hasList = stored?.about.settings === this.#settings;
@@ -145,7 +142,7 @@ class SourceFollower {
     await this.#kept?.task.stop();
     this.#kept = null;
     if (stored === null) return;
-    const { client, inventories, site, source } = this.#options;
+    const { client, inventories, site, source } = this.#context;
     const list = { origin: originOf(stored.about.revision), objects: stored.objects };
     const options = {
       client,

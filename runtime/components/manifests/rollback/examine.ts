@@ -1,11 +1,10 @@
 /** Looks at the claims that a failed release has got, at their copies, and at the database servers. */
 import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
-import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { hasEnded } from '../../problems/application-problems.ts';
+import type { SnapshotContext } from '../handover/fingerprints.ts';
 import { readFingerprints } from '../handover/fingerprints.ts';
 import { claimsOfPod, isOld, isPlaced } from '../handover/plan-gate.ts';
 import { type Handover, type ReleaseData, setsOf } from '../handover/record.ts';
-import type { TrialSite } from '../trial/trial-site.ts';
 
 interface DataVerdict {
   /** These claims go back to their copies. */
@@ -17,24 +16,23 @@ interface DataVerdict {
 }
 
 export async function examineData(
-  context: Pick<ControllerContext, 'clock' | 'signal'>,
-  site: Pick<TrialSite, 'snapshots'>,
+  context: SnapshotContext,
   { handovers, schemas }: ReleaseData,
   { pods, hasConsent }: { readonly pods: readonly Pod[]; readonly hasConsent: boolean },
 ): Promise<DataVerdict> {
   const claims = handovers
     .filter(({ done, hasRun }) => done?.fingerprint && hasRun)
     .map(({ claim }) => claim);
-  const fingerprints = await readFingerprints(context, site, claims);
+  const fingerprints = await readFingerprints(context, claims);
   const verdict = judgeData(handovers, { fingerprints, stillOld: findStillOld(handovers, pods) }, hasConsent);
   if (verdict.obstacle !== null) return verdict;
   const servers = Object.keys(schemas).filter((claim) => !verdict.returns.some((one) => one.claim === claim));
   // A server that the release has broken gives no answer, and that must not prevent its rollback.
-  for (const [claim, schema] of await readFingerprints(context, site, servers, { question: 'schema' }))
+  for (const [claim, schema] of await readFingerprints(context, servers, { question: 'schema' }))
     if (schema !== null && schema !== schemas[claim])
       return { ...verdict, obstacle: `the database on the PVC ${claim} has been migrated since it began` };
   for (const set of setsOf(verdict.returns)) {
-    const obstacle = await (await site.snapshots()).findObstacle(set);
+    const obstacle = await (await context.site.snapshots()).findObstacle(set);
     if (obstacle !== null) return { ...verdict, obstacle };
   }
   return verdict;

@@ -3,7 +3,7 @@
  * with claims, and neither their files nor its own have changed since the release began.
  */
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
+import type { ListContext } from '../apply/manifests-keeper.ts';
 import { readFingerprints } from '../handover/fingerprints.ts';
 import { claimsOfPod, subjectOfPod, uidOf } from '../handover/plan-gate.ts';
 import type { ReleaseData } from '../handover/record.ts';
@@ -13,11 +13,9 @@ import type { WatchedPods } from '../handover/watched-pods.ts';
 import { appliedRelease, type TrialState, unprovenOf } from '../state/state.ts';
 import type { Assessment } from '../trial/assess-release.ts';
 import { withData } from '../trial/outcomes.ts';
-import type { TrialSite } from '../trial/trial-site.ts';
 
 interface Evidence {
-  readonly context: ControllerContext;
-  readonly site: TrialSite;
+  readonly context: ListContext;
   readonly pods: WatchedPods;
 }
 
@@ -53,7 +51,7 @@ export async function judgeTasks(
 
 /** @param isRunning such a task must have talked to nobody, because it may write through a connection next */
 async function isHarmless(
-  { context, site, pods: watched }: Evidence,
+  { context, pods: watched }: Evidence,
   task: string,
   { start, handovers }: ReleaseData,
   isRunning: boolean,
@@ -63,7 +61,7 @@ async function isHarmless(
   if (start === null || own.length === 0) return false;
   const reached = new Set<string>();
   for (const pod of own.filter(hasRun)) {
-    const contacts = await site.contactsOf(pod);
+    const contacts = await context.site.contactsOf(pod);
     if (contacts === null || (isRunning && contacts.called.length > 0)) return false;
     // A claim can also hold the socket of a database, whose files are on another claim.
     const sharers = pods.filter((other) => claimsOfPod(other).some((one) => claimsOfPod(pod).includes(one)));
@@ -78,6 +76,6 @@ async function isHarmless(
       for (const claim of peers.flatMap(claimsOfPod)) reached.add(claim);
     }
   }
-  const fingerprints = await readFingerprints(context, site, [...reached], { question: 'lastCommit' });
+  const fingerprints = await readFingerprints(context, [...reached], { question: 'lastCommit' });
   return [...fingerprints].every(([claim, text]) => text !== null && text === start.fingerprints[claim]);
 }

@@ -8,7 +8,6 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { isDeleted } from '../../../kubernetes/api/objects/object-state.ts';
 import { objectAt } from '../../../kubernetes/api/objects/read-path.ts';
-import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { keyOf, refIn, resources, splitKey } from '../../../kubernetes/client/object-ref.ts';
 import { perform, removalOf } from '../../../kubernetes/client/writes.ts';
 import {
@@ -23,7 +22,7 @@ import {
 } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
 import { annotate } from '../../annotate.ts';
 import { inventoryRef, keysIn } from '../apply/inventory.ts';
-import type { KeeperOptions } from '../apply/manifests-keeper.ts';
+import type { ListContext } from '../apply/manifests-keeper.ts';
 import { type Handover, type ReleaseData, setsOf } from '../handover/record.ts';
 import { annotationOf } from '../objects/annotations.ts';
 import { formsOf } from '../objects/forms.ts';
@@ -33,12 +32,10 @@ import { claimsToCopy } from '../prepare/listed-claims.ts';
 import type { ManifestList } from '../read/manifest-list.ts';
 import type { ReleaseRecord, Snapshots } from '../state/state.ts';
 import type { DataEnd } from '../trial/outcomes.ts';
-import type { TrialSite } from '../trial/trial-site.ts';
 import { endWorkloads, workloadKinds } from './end-workloads.ts';
 import { examineData, findStillOld } from './examine.ts';
 import type { DataOutcome } from './kept-objects.ts';
 
-type Options = KeeperOptions & { readonly site: TrialSite };
 type Lists = Readonly<Record<'failed' | 'earlier', ManifestList>>;
 export type ReturnResult = { readonly kind: 'pending' } | (DataEnd & { readonly outcome?: DataOutcome });
 
@@ -47,23 +44,23 @@ export type ReturnResult = { readonly kind: 'pending' } | (DataEnd & { readonly 
  * @param subjects the objects that have made the release fail; none if an operator has asked
  */
 export async function returnData(
-  options: Options,
+  context: ListContext,
   { snapshots: set }: ReleaseRecord,
   { lists, subjects }: { readonly lists: Lists; readonly subjects: readonly string[] },
 ): Promise<ReturnResult> {
-  const { inventory, site } = options;
+  const { inventory, site } = context;
   if (set === undefined) return { kind: 'blocked', obstacle: 'it has no snapshots' };
   const snapshots = await site.snapshots();
   const obstacle = await snapshots.findObstacle(set);
   if (obstacle !== null) return { kind: 'blocked', obstacle };
-  const newer = await listNewerWorkloads(options, lists, set.claims);
-  const steps = [await snapshots.holdClaims(set, inventory), await endWorkloads(options, newer)];
+  const newer = await listNewerWorkloads(context, lists, set.claims);
+  const steps = [await snapshots.holdClaims(set, inventory), await endWorkloads(context, newer)];
   // Files that have filled the disk would keep the earlier release from starting.
   const hasFilled = set.claims.some((claim) => subjects.includes(`PersistentVolumeClaim ${claim}`));
   const isDisposable = hasFilled || (subjects.length > 0 && 'ifShort');
   if (!steps.every(Boolean) || !(await snapshots.switchClaims(set, { isDisposable })))
     return { kind: 'pending' };
-  await releaseAddedClaims(options, set, lists.failed);
+  await releaseAddedClaims(context, set, lists.failed);
   return { ...set, kind: 'done', outcome: { returned: 'all', kept: [] } };
 }
 
@@ -72,29 +69,28 @@ export async function returnData(
  * release that must stay is not disturbed, and again afterwards.
  */
 export async function returnHandovers(
-  context: ControllerContext,
-  options: Options,
+  context: ListContext,
   data: ReleaseData,
   { lists, hasConsent }: { readonly lists: Lists; readonly hasConsent: boolean },
 ): Promise<ReturnResult> {
-  const { inventory, site } = options;
+  const { inventory, site } = context;
   const { handovers } = data;
   const pods = context.informers.of(resources.pods).lister.all();
-  const examine = () => examineData(context, site, data, { pods, hasConsent });
+  const examine = () => examineData(context, data, { pods, hasConsent });
   const first = await examine();
   if (first.obstacle !== null) return { kind: 'blocked', obstacle: first.obstacle };
   const stillOld = findStillOld(handovers, pods);
   const due = handovers.filter((one) => one.done && !stillOld.has(one.claim) && !first.keeps.includes(one));
   const claims = due.filter(({ done }) => !done?.isShared).map(({ claim }) => claim);
   const newer = await listNewerWorkloads(
-    options,
+    context,
     lists,
     due.map(({ claim }) => claim),
   );
   const ending = hasConsent ? newer : newer.filter((one) => due.some(({ writers }) => writers.includes(one)));
   const steps = [
     claims.length === 0 || (await (await site.snapshots()).holdClaims({ id: '', claims }, inventory)),
-    await endWorkloads(options, ending),
+    await endWorkloads(context, ending),
   ];
   if (!steps.every(Boolean)) return { kind: 'pending' };
   const { returns, keeps, obstacle } = await examine();
@@ -112,7 +108,11 @@ export async function returnHandovers(
   };
 }
 
-async function listNewerWorkloads({ client, inventory }: Options, lists: Lists, claims: readonly string[]) {
+async function listNewerWorkloads(
+  { client, inventory }: ListContext,
+  lists: Lists,
+  claims: readonly string[],
+) {
   const namespaces = new Set(claims.map((key) => splitKey(key).namespace));
   return findNewerWorkloads(lists, keysIn(await client.find(inventoryRef(inventory))), namespaces);
 }
@@ -121,7 +121,11 @@ async function listNewerWorkloads({ client, inventory }: Options, lists: Lists, 
  * The claims that came after the snapshots have only discarded writes, which the next release must not find.
  * Their volumes stay, like the newer ones of the other claims.
  */
-async function releaseAddedClaims({ client }: Options, set: Snapshots, failed: ManifestList): Promise<void> {
+async function releaseAddedClaims(
+  { client }: ListContext,
+  set: Snapshots,
+  failed: ManifestList,
+): Promise<void> {
   const { items } = await client.list({ ...resources.persistentVolumeClaims, namespace: '' });
   const added = claimsToCopy(failed.objects.flatMap(formsOf), items).filter(
     (key) => !set.claims.includes(key),
@@ -172,8 +176,7 @@ function findNewerWorkloads(
  * never during a return. It sends no requests while there is nothing to do.
  */
 export async function settleSnapshots(
-  { informers }: ControllerContext,
-  { client, inventory }: KeeperOptions,
+  { informers, client, inventory }: ListContext,
   keptSets: readonly (string | undefined)[],
 ): Promise<void> {
   for (const claim of informers.of(resources.persistentVolumeClaims).lister.all()) {

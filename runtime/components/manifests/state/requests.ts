@@ -89,7 +89,7 @@ async function findDataObstacle(
   const { data } = appliedRelease(state);
   if (!data || !needsExamination(data)) return null;
   const { items: pods } = await client.list({ ...resources.pods, namespace: '' });
-  return (await examineData(site, site, data, { pods, hasConsent })).obstacle;
+  return (await examineData({ ...site, site }, data, { pods, hasConsent })).obstacle;
 }
 
 function describeDataPlan(state: TrialState): string {

@@ -2,10 +2,10 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { randomBytes } from '../../../base/host/random.ts';
-import type { Log } from '../../../base/logging/log.ts';
 import { compareImages } from '../../../cluster/backup/saved-release.ts';
 import type { ApiObject, ObjectLike } from '../../../kubernetes/api/objects/object-bytes.ts';
 import type { ConfigMap } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import type { Term } from '../../component.ts';
 import { inventoryRef } from '../apply/inventory.ts';
 import type { KeeperOptions } from '../apply/manifests-keeper.ts';
 import { titleOf } from '../objects/references.ts';
@@ -40,7 +40,7 @@ export interface Offer {
   readonly list: ManifestList;
 }
 
-interface StoreOptions extends KeeperOptions {
+interface StoreOptions extends KeeperOptions, Pick<Term, 'log'> {
   readonly site: Pick<TrialSite, 'clusterId'>;
   readonly restarts?: { readonly earlier: () => Promise<ManifestList | null> };
 }
@@ -49,15 +49,13 @@ const maxKeptTitles = 10;
 
 export class TrialStore {
   readonly #options: StoreOptions;
-  readonly #log: Log;
   #object: ObjectLike<ConfigMap> | null = null;
   #stored: TrialState | null = null;
   /** The stored state with newer timers. */
   #state: TrialState | null = null;
 
-  constructor(options: StoreOptions, log: Log) {
+  constructor(options: StoreOptions) {
     this.#options = options;
-    this.#log = log;
   }
 
   get request(): TrialRequest | null {
@@ -157,7 +155,7 @@ export class TrialStore {
     if (this.#state !== null && isHeldBack(this.#state, offer.release))
       return { origin: appliedRelease(this.#state).origin, objects: [] };
     const message = `a Secret with the earlier manifests was deleted, so ${offer.list.origin} has no trial`;
-    this.#log.warn(message);
+    this.#options.log.warn(message);
     await this.#begin(offer);
     throw new Error(message);
   }
@@ -185,7 +183,9 @@ export class TrialStore {
     for (const verdict of verdictsOf(state)) {
       const { origin, outcome } = verdict;
       if (told.some((one) => one.origin === origin && one.outcome === outcome)) continue;
-      this.#log[outcome === 'trial' || outcome === 'passed' ? 'info' : 'warn'](describeVerdict(verdict));
+      this.#options.log[outcome === 'trial' || outcome === 'passed' ? 'info' : 'warn'](
+        describeVerdict(verdict),
+      );
     }
   }
 }

@@ -52,11 +52,13 @@ export async function openKeeper(t: Test) {
     return await server.handleAs(user, request);
   };
   const own = clientAs({ server: { handleAs }, userAgent: `${imageInventory}/1` }, masterUser);
-  const keeper = new ManifestsKeeper(
-    context,
-    { inventory: imageInventory, inventories: async () => [], client: own },
-    signLasting,
-  );
+  const keeper = new ManifestsKeeper({
+    ...context,
+    inventory: imageInventory,
+    inventories: async () => [],
+    client: own,
+    site: { sign: signLasting },
+  });
   const finishJobs = async (): Promise<void> => {
     for (const job of (await client.list({ ...resources.jobs, namespace: '' })).items) {
       if (isFinished(job)) continue;

@@ -5,12 +5,12 @@ import type { HttpCheck } from '../../../config/release-schema.ts';
 import { hasEndedByDesign } from '../../../kubernetes/api/docker-rules.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
-import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform } from '../../../kubernetes/client/writes.ts';
 import type { Workloads } from '../../problems/application-problems.ts';
 import { followWorkloads } from '../../problems/follow-workloads.ts';
-import { type KeeperOptions, ManifestsKeeper, type Round } from '../apply/manifests-keeper.ts';
+import type { ListContext } from '../apply/manifests-keeper.ts';
+import { ManifestsKeeper, type Round } from '../apply/manifests-keeper.ts';
 import { reasonOf } from '../apply/object-applier.ts';
 import { asUpgrade } from '../objects/forms.ts';
 import { containersOf, isStarting } from '../objects/workloads.ts';
@@ -19,7 +19,6 @@ import type { ManifestList } from '../read/manifest-list.ts';
 import { appliedRelease, type ReleaseRecord, type TrialState, unprovenOf, watchOf } from '../state/state.ts';
 import { type Assessment, assessRelease } from './assess-release.ts';
 import { readRules } from './read-rules.ts';
-import type { TrialSite } from './trial-site.ts';
 
 /** The pause between two rounds if everything is applied. It is also the longest pause after an error. */
 const restMilliseconds = 120_000;
@@ -34,8 +33,7 @@ export class AppliedList {
   /** The list's objects in their forms for an upgrade. */
   readonly objects: readonly ApiObject[];
   readonly #keptId: string | undefined;
-  readonly #context: ControllerContext;
-  readonly #options: KeeperOptions & { readonly site: TrialSite };
+  readonly #context: ListContext;
   readonly #keeper: ManifestsKeeper;
   readonly #checks: readonly HttpCheck[];
   readonly #workloads: () => Workloads | null;
@@ -48,19 +46,13 @@ export class AppliedList {
   /** The time of the next round. */
   dueAt = 0;
 
-  constructor(
-    context: ControllerContext,
-    options: KeeperOptions & { readonly site: TrialSite },
-    { id, kept }: ReleaseRecord,
-    list: ManifestList,
-  ) {
+  constructor(context: ListContext, { id, kept }: ReleaseRecord, list: ManifestList) {
     this.id = id;
     this.#keptId = kept?.id;
     this.list = list;
     this.objects = asUpgrade(list.objects);
     this.#context = context;
-    this.#options = options;
-    this.#keeper = new ManifestsKeeper(context, options, options.site.sign);
+    this.#keeper = new ManifestsKeeper(context);
     this.#checks = readRules(list.objects).rules.checks;
     this.#workloads = followWorkloads(context);
   }
@@ -71,7 +63,7 @@ export class AppliedList {
 
   /** Runs a round if one is due. Returns null while the health of the site is not known. */
   async step(state: TrialState): Promise<Assessment | null> {
-    const { client, site, inventory } = this.#options;
+    const { client, site, inventory } = this.#context;
     const round = await this.#keep(state);
     const checked = await site.check(inventory, this.#checks);
     const [health, workloads] = [await site.health(), this.#workloads()];
@@ -136,7 +128,7 @@ export class AppliedList {
       const since = before.get(uid) ?? clock.now();
       this.#stuckSince.set(uid, since);
       if (clock.now() - since < stuckMilliseconds[isStarting(pod) ? 'starting' : 'failing']) continue;
-      await this.#options.client.remove({ ...resources.pods, namespace, name }, { uid }).then(
+      await this.#context.client.remove({ ...resources.pods, namespace, name }, { uid }).then(
         () =>
           log.info({ pod: `${namespace}/${name}` }, 'deleted an outdated pod that held up its StatefulSet'),
         (error: unknown) =>

@@ -50,16 +50,15 @@ const context = openContext({
   signal: ending.signal,
 });
 let isEnabled: boolean | undefined;
-const chooser = new ClassChooser(
-  { ...context, client },
-  {
-    members: () => members,
-    settings: () => ({ expect: 3, isEnabled }),
-    enableAddon: async () => {
-      isEnabled = true;
-    },
+const chooser = new ClassChooser({
+  ...context,
+  client,
+  members: () => members,
+  settings: () => ({ expect: 3, isEnabled }),
+  enableAddon: async () => {
+    isEnabled = true;
   },
-);
+});
 void repeat({ ...context, everyMilliseconds: 1_000, failure: 'no class' }, () => chooser.round());
 runClaimBinding(context);
 runVolumes(

@@ -48,16 +48,14 @@ const operators = [
 ] as const;
 
 export class ClassChooser {
-  readonly #context: Term;
-  readonly #options: ChoiceOptions;
+  readonly #context: Term & ChoiceOptions;
   readonly #durations: Durations;
   readonly #informers;
   /** The resource version of the last claim that was written. */
   #written = '0';
 
-  constructor(context: Term, options: ChoiceOptions) {
+  constructor(context: Term & ChoiceOptions) {
     this.#context = context;
-    this.#options = options;
     this.#durations = new Durations(context.clock.now);
     this.#informers = followStorage(context);
   }
@@ -65,7 +63,7 @@ export class ClassChooser {
   async round(): Promise<void> {
     const { claims, volumes, nodes, pods } = this.#informers;
     await Promise.all(Object.values(this.#informers).map(({ synced }) => synced));
-    const [members, all] = [this.#options.members(), claims.lister.all()];
+    const [members, all] = [this.#context.members(), claims.lister.all()];
     if (members === null || !claims.hasReached(this.#written)) return;
     const waiting = all
       .filter(awaitsClass)
@@ -96,7 +94,7 @@ export class ClassChooser {
     if (usual === null || claim.metadata.deletionTimestamp !== undefined) return;
     if (usual !== 'local') return await this.#store(claim, usual, '');
     const choice = planClass(await this.#observe(claim, site, coming, waited));
-    if (choice === 'enable') await this.#options.enableAddon();
+    if (choice === 'enable') await this.#context.enableAddon();
     if (choice === 'enable' || choice === 'wait') return;
     if (choice === 'replicated') coming.push(claim);
     await this.#store(
@@ -118,7 +116,7 @@ export class ClassChooser {
     coming: readonly ApiObject[],
     waitedMilliseconds: number,
   ): Promise<ObservedChoice> {
-    const { expect, isEnabled } = this.#options.settings();
+    const { expect, isEnabled } = this.#context.settings();
     const provisioner = this.#informers.classes.lister.byKey('replicated')?.provisioner;
     const isFull = site.volumes.length + coming.length >= maxVolumes;
     const machines = takeRoom(this.#candidates(claim, site), coming);

@@ -28,7 +28,8 @@ export function start(context: ComponentContext): RunningComponent {
 
 function lead({ config, members }: ComponentContext, term: Term): void {
   const open = async (): Promise<ClassChooser> =>
-    new (await import('./choose-classes.ts')).ClassChooser(term, {
+    new (await import('./choose-classes.ts')).ClassChooser({
+      ...term,
       members: members.known,
       settings: () => ({ expect: config().cluster.expect, isEnabled: config().addons.storage?.enabled }),
       enableAddon: () =>

@@ -43,23 +43,21 @@ const misplacedMilliseconds = 20_000;
 const remindMilliseconds = 600_000;
 
 export function runVolumes(context: Term, options: VolumesOptions): void {
-  const keeper = new VolumeKeeper(context, options);
+  const keeper = new VolumeKeeper({ ...context, ...options });
   const failure = 'the replicated volumes wait for the next round';
   void repeat({ ...context, everyMilliseconds: roundMilliseconds, failure }, () => keeper.round());
 }
 
 export class VolumeKeeper {
-  readonly #context: Term;
-  readonly #options: VolumesOptions;
+  readonly #context: Term & VolumesOptions;
   readonly #durations: Durations;
   readonly #tell: RecordEvent;
   readonly #informers;
   /** The resource version of the last volume that was written. */
   #written = '0';
 
-  constructor(context: Term, options: VolumesOptions) {
+  constructor(context: Term & VolumesOptions) {
     this.#context = context;
-    this.#options = options;
     this.#durations = new Durations(context.clock.now);
     this.#tell = eventRecorder({ ...context, component: replicatedProvisioner });
     this.#informers = followStorage(context);
@@ -68,7 +66,7 @@ export class VolumeKeeper {
   async round(): Promise<void> {
     const { volumes, claims, nodes, pods } = this.#informers;
     await Promise.all(Object.values(this.#informers).map(({ synced }) => synced));
-    const members = this.#options.members();
+    const members = this.#context.members();
     if (members === null || !volumes.hasReached(this.#written)) return;
     const objects = { members, nodes: nodes.lister.all(), pods: pods.lister.all() };
     const byName = new Map<unknown, ApiObject>(volumes.lister.all().map((one) => [one.metadata.name, one]));
@@ -97,7 +95,7 @@ export class VolumeKeeper {
   }
 
   async #makeClass(): Promise<null> {
-    if (this.#options.settings().enabled && this.#informers.classes.lister.byKey('replicated') === null)
+    if (this.#context.settings().enabled && this.#informers.classes.lister.byKey('replicated') === null)
       await perform(this.#context.client, { kind: 'create', of: resources.storageClasses, object: ownClass });
     return null;
   }
@@ -113,7 +111,7 @@ export class VolumeKeeper {
       volume,
       copies,
       this.#durations,
-      this.#options.settings().replaceAfterSeconds,
+      this.#context.settings().replaceAfterSeconds,
     );
     const seen = this.#observe(volume, record, site, stalled.milliseconds);
     const next = planVolume(seen);
@@ -135,7 +133,7 @@ export class VolumeKeeper {
     site: StorageView,
     stalled: ReadonlyMap<number, number>,
   ): ObservedVolume {
-    const { clusterId, settings } = this.#options;
+    const { clusterId, settings } = this.#context;
     // A newer claim may have the name of a released volume's claim.
     const title = isReleased(volume) ? '' : titleOf(volume);
     const claim = this.#informers.claims.lister.byKey(title);
@@ -159,8 +157,7 @@ export class VolumeKeeper {
   }
 
   async #move(pod: ApiObject, site: StorageView): Promise<null> {
-    const { client } = this.#context;
-    const { clusterId } = this.#options;
+    const { client, clusterId } = this.#context;
     const { uid = '' } = pod.metadata;
     const ref = refIn(resources.pods, pod.metadata);
     if (isFenced(pod, site, clusterId)) {
@@ -176,8 +173,7 @@ export class VolumeKeeper {
   }
 
   async #provision(claim: ClaimObject, site: StorageView): Promise<ApiObject | null> {
-    const { clusterId, settings } = this.#options;
-    const { client, clock, random } = this.#context;
+    const { clusterId, settings, client, clock, random } = this.#context;
     const storageClass = this.#informers.classes.lister.byKey(claim.spec?.storageClassName ?? '');
     if (storageClass?.provisioner !== replicatedProvisioner || !settings().enabled) return null;
     if (claim.spec?.volumeName || isDeleted(claim)) return null;
