@@ -28,11 +28,11 @@ t.test('unfitWarnings names a machine that is too small, if no other one can run
 });
 
 t.test('a small machine warns when its Node has the reason that it gives', async (t) => {
-  const { client, server } = await openCluster(t);
+  const { client } = await openCluster(t);
   const directory = t.testdirName;
   t.capture(os, 'totalmem', () => 300_000_000);
   const { problem, clusterProblems } = await start({
-    server,
+    client,
     config: () => ({ node: {}, containers: { images: directory }, dataDirectory: directory }),
     credentials: () => ({}),
     log: createLog(() => {}),

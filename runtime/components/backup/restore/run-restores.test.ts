@@ -9,9 +9,9 @@ t.test('Restores reports a failure that lasts, until it is over', async (t) => {
   t.teardown(() => stop.abort());
   const lines: string[] = [];
   const client = { list: (): Promise<object> => Promise.reject(new Error('a webhook refuses')) };
-  const informers = { of: () => ({ lister: { all: () => [] } }) };
+  const informers = { of: () => ({ lister: { all: () => [] }, listen: () => {} }) };
   const term = { clock, informers, log: createLog((line) => lines.push(line)), signal: stop.signal };
-  const restores = new Restores({ ...term, clock, client } as unknown as LeaderContext);
+  const restores = new Restores({ ...term, client } as unknown as LeaderContext);
   void restores.run();
   await settle();
   await clock.advance(30_000);
