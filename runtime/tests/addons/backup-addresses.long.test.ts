@@ -110,7 +110,9 @@ t.test('a changed key of the bucket is tried before the next backup', options, a
     data.AWS_SECRET_ACCESS_KEY = btoa(key);
     await until(`the status shows ${expected}`, async () => {
       await clock.advance(20_000);
-      return expected.test(warningsOf(JSON.parse(data.record), scheduleOf(site as never), clock.wallNow()).join());
+      return expected.test(
+        warningsOf(JSON.parse(data.record), scheduleOf(site as never), clock.wallNow()).join(),
+      );
     });
     t.pass(String(expected));
   }
