@@ -33,7 +33,7 @@ export interface Component extends Omit<Declaration, 'isEnabled'> {
 }
 
 export interface ComponentModule {
-  /** Of its `client`. The part before the slash is the field manager. Default: `trivet-NAME/1`. */
+  /** For its API clients. The part before the slash is the field manager. Default: `trivet-NAME/1`. */
   readonly userAgent?: string;
   /** The requests that it may send to the API (`runner/rights.ts`). Default: all. */
   readonly rights?: (config: LiveConfig) => AddonRights;

@@ -118,7 +118,9 @@ export function followRoutes(
     return authSecrets.byKey(key);
   };
   return {
-    /** Null until all objects are known, because a part of them would remove routes from a running HAProxy. */
+    /**
+     * Null until all objects are known, because a part of them would remove routes from a running HAProxy.
+     */
     current: (): Planned | null => {
       const now = clock.wallNow();
       if (planned !== null && !isOutdated(planned, now)) return planned;
