@@ -7,9 +7,9 @@ import { isDeepStrictEqual } from 'node:util';
 import { asOperator } from '../../../admin/as-operator.ts';
 import { askAgent, isAdminError } from '../../../admin/client.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
-import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
-import { oneAtATime } from '../../backup/site.ts';
+import { Semaphore } from '../../../kubernetes/node/pods/semaphore.ts';
 import { Pace } from '../../bucket/pace.ts';
+import type { Term } from '../../component.ts';
 import { fleetInventory, imageInventory, inventoryOf } from '../../manifests/apply/inventory.ts';
 import { reportedSources } from '../../manifests/read/source-status.ts';
 import { startTask, type Task } from '../../manifests/read/start-task.ts';
@@ -28,7 +28,6 @@ import { namesIn, planSettings } from './plan-settings.ts';
 import { settingsInForce, triedSettings } from './tried-settings.ts';
 
 interface FollowOptions {
-  readonly client: ApiClient;
   readonly socket: string;
   readonly site: TrialSite;
   readonly images: ImageKeeper;
@@ -40,12 +39,11 @@ interface FollowOptions {
 const ownKey = 'addons.fleet';
 
 export class ConfigurationFollower {
-  readonly #context: ControllerContext;
-  readonly #options: FollowOptions;
+  readonly #context: Term & FollowOptions;
   readonly #store: StoredList<Accepted>;
   readonly #polls: Pace;
   readonly #writes: Pace;
-  readonly #inTurn = oneAtATime();
+  readonly #turns = new Semaphore(1);
   readonly #source: ConfigurationSource;
   #kept: {
     readonly site: SiteAccess;
@@ -53,13 +51,12 @@ export class ConfigurationFollower {
     readonly task: Task | null;
   } | null = null;
 
-  constructor(context: ControllerContext, options: FollowOptions) {
+  constructor(context: Term & FollowOptions) {
     this.#context = context;
-    this.#options = options;
-    this.#store = openAccepted(options.client);
-    this.#source = new ConfigurationSource(options.client, context);
-    this.#polls = new Pace(context.clock, options.intervalSeconds);
-    this.#writes = new Pace(context.clock, options.intervalSeconds);
+    this.#store = openAccepted(context.client);
+    this.#source = new ConfigurationSource(context);
+    this.#polls = new Pace(context.clock, context.intervalSeconds);
+    this.#writes = new Pace(context.clock, context.intervalSeconds);
   }
 
   get problem(): string | null {
@@ -72,7 +69,7 @@ export class ConfigurationFollower {
     const found = await this.#store.read();
     if (this.#context.signal.aborted) return;
     const stored = found && isAcceptedBy(found.about, site.key) ? found : null;
-    if (stored !== null) void this.#options.images.step(site.bucket, stored.about.images ?? []);
+    if (stored !== null) void this.#context.images.step(site.bucket, stored.about.images ?? []);
     if (stored !== this.#kept?.stored || site !== this.#kept.site) {
       await this.#kept?.task?.stop();
       this.#kept = { site, stored, task: stored && this.#keepApplied(site.key, stored) };
@@ -81,11 +78,11 @@ export class ConfigurationFollower {
   }
 
   #writeSettings(key: SiteKey, accepted: Accepted | null): Promise<void> {
-    const { client, socket } = this.#options;
-    return this.#inTurn(async () =>
+    const { client } = this.#context;
+    return this.#turns.take(async () =>
       applySettings(
         client,
-        socket,
+        this.#context.socket,
         key,
         accepted && { ...accepted, settings: await settingsInForce(client, accepted.settings) },
       ),
@@ -93,7 +90,7 @@ export class ConfigurationFollower {
   }
 
   #keepApplied(key: SiteKey, { about, objects }: Stored<Accepted>): Task {
-    const { client, site } = this.#options;
+    const { client, site } = this.#context;
     const list = {
       objects,
       mayBeEmpty: true,
@@ -101,10 +98,10 @@ export class ConfigurationFollower {
     };
     const inventories = async () => [imageInventory, ...(await reportedSources(client)).map(inventoryOf)];
     const whenReady = async () => {
-      await this.#options.ready;
+      await this.#context.ready;
       const { release, runs } = await readRevisions(client, about);
       const origins = { origin: originOf(release), ...(runs !== release && { runOrigin: originOf(runs) }) };
-      return await this.#options.images.admit({ ...list, ...origins }, about.images ?? []);
+      return await this.#context.images.admit({ ...list, ...origins }, about.images ?? []);
     };
     // `step` repeats a write that fails, and reports it.
     const onApplied = () => this.#writeSettings(key, about).catch(() => {});

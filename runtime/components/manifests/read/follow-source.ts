@@ -3,7 +3,7 @@
  * before they are applied. This lets the next leader finish the work, and recognize outdated revisions.
  */
 
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import * as z from 'zod';
 import { backoff } from '../../../base/backoff.ts';
 import { messageOf } from '../../../base/message-of.ts';
@@ -14,6 +14,7 @@ import type { ManifestSource } from '../../../config/manifests-schema.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
+import { secretText } from '../../own-secret.ts';
 import { inventoryOf, namespace } from '../apply/inventory.ts';
 import { type ManifestsOptions, runManifests } from '../run-manifests.ts';
 import {
@@ -59,7 +60,7 @@ const maxProblemLength = 4_000;
 export async function followSource(context: ControllerContext, options: FollowOptions): Promise<void> {
   const { clock, log, signal } = context;
   const { source, client, onWarning } = options;
-  const follower = new SourceFollower(context, options);
+  const follower = new SourceFollower({ ...context, ...options });
   let failures = 0;
   let logged: string | null = null;
   await repeat({ clock, signal }, async () => {
@@ -93,25 +94,22 @@ function problemOf(error: unknown): string {
 class SourceFollower {
   /** The pause that the server has asked for at the last poll. */
   requestedMilliseconds = 0;
-  readonly #context: ControllerContext;
-  readonly #options: FollowOptions;
+  readonly #context: ControllerContext & FollowOptions;
   readonly #store: StoredList<About>;
   readonly #settings: string;
   #refused: FetchRequest['refused'];
   #kept: { readonly stored: Stored<About>; readonly task: Task } | null = null;
 
-  constructor(context: ControllerContext, options: FollowOptions) {
+  constructor(context: ControllerContext & FollowOptions) {
     this.#context = context;
-    this.#options = options;
-    this.#store = openStoredList(options.client, inventoryOf(options.source.name), sourceListRecord);
-    const { pollSeconds: _, login: __, ...decisive } = options.source;
-    this.#settings = createHash('sha256').update(JSON.stringify(decisive)).digest('hex');
+    this.#store = openStoredList(context.client, inventoryOf(context.source.name), sourceListRecord);
+    const { pollSeconds: _, login: __, ...decisive } = context.source;
+    this.#settings = hash('sha256', JSON.stringify(decisive));
   }
 
   /** Rejects with `SourceError` or `ApiError`. */
   async poll(): Promise<void> {
-    const { client, source, fetchSource } = this.#options;
-    const { signal, log } = this.#context;
+    const { client, source, fetchSource, signal, log } = this.#context;
     this.requestedMilliseconds = 0;
     const stored = await this.#store.read();
     const hasList = stored?.about.settings === this.#settings;
@@ -144,7 +142,7 @@ class SourceFollower {
     await this.#kept?.task.stop();
     this.#kept = null;
     if (stored === null) return;
-    const { client, inventories, site, source } = this.#options;
+    const { client, inventories, site, source } = this.#context;
     const list = { origin: originOf(stored.about.revision), objects: stored.objects };
     const options = {
       client,
@@ -161,10 +159,7 @@ async function readCredentials(client: ApiClient, { login }: ManifestSource): Pr
   if (login === undefined) return null;
   const secret = await client.find({ ...resources.secrets, namespace, name: login });
   // A value from a file usually ends with a line break.
-  const read = (key: string): string =>
-    Buffer.from(secret?.data?.[key] ?? '', 'base64')
-      .toString('utf8')
-      .replace(/\r?\n$/, '');
+  const read = (key: string): string => secretText(secret, key).replace(/\r?\n$/, '');
   if (read('password') !== '') return { username: read('username'), password: read('password') };
   throw new SourceError(
     `There is no Secret ${namespace}/${login} with a password: kubectl create secret generic -n ${namespace} ${login} --from-literal=username=NAME --from-file=password=FILE`,

@@ -50,7 +50,8 @@ const context = openContext({
   signal: ending.signal,
 });
 let isEnabled: boolean | undefined;
-const chooser = new ClassChooser(context, {
+const chooser = new ClassChooser({
+  ...context,
   client,
   members: () => members,
   settings: () => ({ expect: 3, isEnabled }),
@@ -60,12 +61,14 @@ const chooser = new ClassChooser(context, {
 });
 void repeat({ ...context, everyMilliseconds: 1_000, failure: 'no class' }, () => chooser.round());
 runClaimBinding(context);
-runVolumes(context, {
-  client,
-  clusterId: 'cluster',
-  members: () => members,
-  settings: () => ({ enabled: isEnabled === true, replaceAfterSeconds: 600 }),
-});
+runVolumes(
+  { ...context, client },
+  {
+    clusterId: 'cluster',
+    members: () => members,
+    settings: () => ({ enabled: isEnabled === true, replaceAfterSeconds: 600 }),
+  },
+);
 
 function claimOf(name: string, storage = '1Gi', spec = {}, metadata = {}): ApiObject {
   return {

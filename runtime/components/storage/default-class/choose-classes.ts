@@ -4,7 +4,6 @@ import type { ApiObject, ClaimObject } from '../../../kubernetes/api/objects/obj
 import type { StorageClass } from '../../../kubernetes/api/schemas/generated/types/api-storage-v1.ts';
 import { defaultClassFor } from '../../../kubernetes/apiserver/admission/default-classes.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
-import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { Durations } from '../../../kubernetes/client/machinery/durations.ts';
 import { controllerOf } from '../../../kubernetes/client/machinery/ownership.ts';
 import { defineResource, keyOf, resources } from '../../../kubernetes/client/object-ref.ts';
@@ -16,14 +15,14 @@ import {
   replicatedClass,
   replicatedProvisioner,
 } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
+import type { Term } from '../../component.ts';
 import { factsIn } from '../../nodes/system-facts.ts';
 import { requestedBytesOf, whyRefused } from '../leader/plan-claim.ts';
-import { claimKeys, StorageView } from '../leader/site.ts';
+import { claimKeys, followStorage, StorageView } from '../leader/site.ts';
 import { maxVolumes } from '../volume-object.ts';
 import { type Candidate, type ObservedChoice, planClass } from './plan-class.ts';
 
 export interface ChoiceOptions {
-  readonly client: ApiClient;
   /** Null while no leader answers. */
   readonly members: () => readonly Member[] | null;
   /** `isEnabled` is undefined if nobody has enabled or disabled the addon. */
@@ -49,31 +48,22 @@ const operators = [
 ] as const;
 
 export class ClassChooser {
-  readonly #context: ControllerContext;
-  readonly #options: ChoiceOptions;
+  readonly #context: Term & ChoiceOptions;
   readonly #durations: Durations;
   readonly #informers;
   /** The resource version of the last claim that was written. */
   #written = '0';
 
-  constructor(context: ControllerContext, options: ChoiceOptions) {
-    const { informers, clock } = context;
+  constructor(context: Term & ChoiceOptions) {
     this.#context = context;
-    this.#options = options;
-    this.#durations = new Durations(clock.now);
-    this.#informers = {
-      volumes: informers.of(resources.persistentVolumes),
-      claims: informers.of(resources.persistentVolumeClaims),
-      classes: informers.of(resources.storageClasses),
-      nodes: informers.of(resources.nodes),
-      pods: informers.of(resources.pods),
-    };
+    this.#durations = new Durations(context.clock.now);
+    this.#informers = followStorage(context);
   }
 
   async round(): Promise<void> {
     const { claims, volumes, nodes, pods } = this.#informers;
     await Promise.all(Object.values(this.#informers).map(({ synced }) => synced));
-    const [members, all] = [this.#options.members(), claims.lister.all()];
+    const [members, all] = [this.#context.members(), claims.lister.all()];
     if (members === null || !claims.hasReached(this.#written)) return;
     const waiting = all
       .filter(awaitsClass)
@@ -104,7 +94,7 @@ export class ClassChooser {
     if (usual === null || claim.metadata.deletionTimestamp !== undefined) return;
     if (usual !== 'local') return await this.#store(claim, usual, '');
     const choice = planClass(await this.#observe(claim, site, coming, waited));
-    if (choice === 'enable') await this.#options.enableAddon();
+    if (choice === 'enable') await this.#context.enableAddon();
     if (choice === 'enable' || choice === 'wait') return;
     if (choice === 'replicated') coming.push(claim);
     await this.#store(
@@ -116,7 +106,7 @@ export class ClassChooser {
 
   async #store(claim: ClaimObject, storageClassName: string, mark: string): Promise<void> {
     const object = withAnnotations(withClass(claim, storageClassName), { [choiceAnnotation]: mark });
-    const stored = await this.#options.client.update<unknown>(resources.persistentVolumeClaims, object);
+    const stored = await this.#context.client.update<unknown>(resources.persistentVolumeClaims, object);
     this.#written = stored.metadata.resourceVersion ?? '0';
   }
 
@@ -126,7 +116,7 @@ export class ClassChooser {
     coming: readonly ApiObject[],
     waitedMilliseconds: number,
   ): Promise<ObservedChoice> {
-    const { expect, isEnabled } = this.#options.settings();
+    const { expect, isEnabled } = this.#context.settings();
     const provisioner = this.#informers.classes.lister.byKey('replicated')?.provisioner;
     const isFull = site.volumes.length + coming.length >= maxVolumes;
     const machines = takeRoom(this.#candidates(claim, site), coming);
@@ -152,7 +142,7 @@ export class ClassChooser {
       // The data of an ephemeral volume ends with its pod.
       controllerOf(claim)?.kind === 'Pod' ||
       volumesFor(withClass(claim, 'local'), this.#informers.volumes.lister.all()).length > 0 ||
-      (await isReplicatedByApplication(this.#options.client, claim))
+      (await isReplicatedByApplication(this.#context.client, claim))
     );
   }
 
