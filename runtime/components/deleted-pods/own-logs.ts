@@ -1,8 +1,8 @@
 /** Reads the logs that this node has kept of deleted pods. */
 import path from 'node:path';
+import { namesIn } from '../../base/files/optional-files.ts';
 import { statSync } from '../../base/host/files.ts';
 import { listKept, runFilesIn } from '../../kubernetes/node/logs/kept-logs.ts';
-import { namesIn } from '../../kubernetes/node/logs/log-files.ts';
 import { streamLog } from '../../kubernetes/node/logs/stream-log.ts';
 import { logPath } from '../../kubernetes/node/pods/paths.ts';
 import type { CallParams } from '../runner/call-table.ts';

@@ -3,8 +3,9 @@
  * nobody reads. The rest of a text is written later, and screens that have become outdated in the meantime
  * are skipped.
  */
-import { closeSync, constants, openSync, readFileSync, writeSync } from 'node:fs';
+import { closeSync, constants, openSync, writeSync } from 'node:fs';
 import tty from 'node:tty';
+import { readOrEmpty } from '../../base/files/optional-files.ts';
 import { drawAsLines, drawOnTerminal, leaveTerminal, lineSize, screenSizeOn } from './drawing.ts';
 import type { ScreenSize } from './screen.ts';
 
@@ -15,19 +16,11 @@ const lineEveryMilliseconds = 10_000;
  * The devices of the kernel's consoles. `tty0`, the virtual console in the foreground, is replaced by the
  * first virtual console, which is the one visible after boot.
  */
-export function consoleDevices(active = readActive()): string[] {
+export function consoleDevices(active = readOrEmpty('/sys/class/tty/console/active')): string[] {
   return active
     .split(/\s+/)
     .filter((name) => /^[A-Za-z0-9]+$/.test(name))
     .map((name) => `/dev/${name === 'tty0' ? 'tty1' : name}`);
-}
-
-function readActive(): string {
-  try {
-    return readFileSync('/sys/class/tty/console/active', 'utf8');
-  } catch {
-    return '';
-  }
 }
 
 /** Whether the device is a virtual terminal. Other devices may not understand escape sequences. */

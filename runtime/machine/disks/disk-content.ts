@@ -1,5 +1,7 @@
 /** Tells what a disk holds, from its first and last bytes. */
-import { closeSync, openSync, readSync } from '../../base/host/files.ts';
+
+import { openScoped } from '../../base/files/scoped-file.ts';
+import { readSync } from '../../base/host/files.ts';
 
 export type DiskContent =
   | { readonly kind: 'empty' | 'other' | 'unreadable' }
@@ -60,15 +62,11 @@ export function readContent({ file, sizeBytes }: BlockDevice): DiskContent {
 }
 
 export function readBytes(file: string, position: number, sizeBytes = endBytes): Buffer {
-  const descriptor = openSync(file, 'r');
-  try {
-    const bytes = Buffer.alloc(sizeBytes);
-    if (readSync(descriptor, bytes, 0, sizeBytes, position) < sizeBytes)
-      throw new RangeError('it ends too soon');
-    return bytes;
-  } finally {
-    closeSync(descriptor);
-  }
+  using opened = openScoped(file, 'r');
+  const bytes = Buffer.alloc(sizeBytes);
+  if (readSync(opened.descriptor, bytes, 0, sizeBytes, position) < sizeBytes)
+    throw new RangeError('it ends too soon');
+  return bytes;
 }
 
 /** Erased flash memory reads as ones. */

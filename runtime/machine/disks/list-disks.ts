@@ -1,14 +1,8 @@
 /** Lists the disks that the setting `node.disks` can select, from sysfs. */
 import { constants } from 'node:fs';
 import path from 'node:path';
-import {
-  closeSync,
-  existsSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  realpathSync,
-} from '../../base/host/files.ts';
+import { readOrEmpty } from '../../base/files/optional-files.ts';
+import { closeSync, existsSync, openSync, readdirSync, realpathSync } from '../../base/host/files.ts';
 import type { DiskKind } from '../../config/disks-schema.ts';
 import { isInstaller } from '../installer/medium.ts';
 import { updatePartitionName } from '../updates/format.ts';
@@ -136,9 +130,5 @@ function isBusy(file: string): boolean {
 }
 
 function read(directory: string, name: string, start = 0): string {
-  try {
-    return readFileSync(path.join(directory, name), 'latin1').slice(start).trim();
-  } catch {
-    return '';
-  }
+  return readOrEmpty(path.join(directory, name), 'latin1').slice(start).trim();
 }

@@ -2,8 +2,9 @@
 
 import { existsSync, rmSync } from 'node:fs';
 import { readTextIfPresent, writeFileDurably } from '../../base/files/durable.ts';
+import { orNull } from '../../base/or-null.ts';
 import { protocol } from '../../base/protocol.ts';
-import { type ImageFacts, pathsOfPackage, readImageFacts } from '../updates/device.ts';
+import { pathsOfPackage, readImageFacts } from '../updates/device.ts';
 import { firewallModes } from './firewall/entries.ts';
 import { keepVersion, keptVersionFile } from './kept-version.ts';
 import type { Machine } from './machine.ts';
@@ -14,21 +15,13 @@ const firewallFile = `${installPaths.data}/kept-firewall`;
 
 export function keepChoices(machine: Machine, { firewall = 'pods', version }: InstallationRecord): void {
   if (!existsSync(machine.at(installPaths.data))) return;
-  const image = installedImage(machine);
+  const image = orNull(() => readImageFacts(pathsOfPackage(machine.at(installPaths.library))));
   // A repeated removal finds no image any more, and must not replace its name.
   if (image !== null || !existsSync(machine.at(keptVersionFile)))
     keepVersion(machine, { name: image?.name ?? null, version: image?.version ?? version, protocol });
   const config = readTextIfPresent(machine.at(installPaths.config));
   if (config !== null) writeFileDurably(machine.at(installPaths.keptConfig), config, 0o600);
   writeFileDurably(machine.at(firewallFile), firewall, 0o600);
-}
-
-function installedImage(machine: Machine): ImageFacts | null {
-  try {
-    return readImageFacts(pathsOfPackage(machine.at(installPaths.library)));
-  } catch {
-    return null;
-  }
 }
 
 export function readKeptChoices(machine: Machine) {

@@ -16,6 +16,7 @@ import {
 import path from 'node:path';
 import { ipv6Ranges, podLinkPattern, probeLinks, relayRouting } from '../../base/cluster-network.ts';
 import { readTextIfPresent } from '../../base/files/durable.ts';
+import { namesIn } from '../../base/files/optional-files.ts';
 import type { Machine } from './machine.ts';
 import { observeTunnel } from './observe-tunnel.ts';
 import { deleteOwnTables } from './own-tables.ts';
@@ -94,7 +95,7 @@ function removeGroup(group: string): void {
  */
 function removeNetworkNamespaces(machine: Machine): void {
   const directory = '/var/lib/cni/results';
-  const names = existsSync(machine.at(directory)) ? readdirSync(machine.at(directory)) : [];
+  const names = namesIn(machine.at(directory));
   for (const name of names) {
     const [, container] = /^trivet-(.*)-eth0$/.exec(name) ?? [];
     if (container === undefined) continue;

@@ -1,6 +1,6 @@
 /** Finds the programs that listen on a machine's TCP ports. */
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import path from 'node:path';
+import { namesIn, readLinkOrNull, readOrEmpty } from '../../base/files/optional-files.ts';
 import type { Machine } from './machine.ts';
 import { installPaths } from './paths.ts';
 
@@ -33,12 +33,14 @@ export function findListeners(machine: Machine): readonly Listener[] {
 /** Returns the programs that have these sockets open, by the sockets' inode numbers. */
 function findOwners(machine: Machine, inodes: ReadonlySet<string>) {
   const found = new Map<string, { readonly program: string; readonly isOwn: boolean }>();
-  for (const process of list(machine.at('/proc')).filter((name) => /^\d+$/.test(name))) {
+  // A process can end or close a file at any time.
+  for (const process of namesIn(machine.at('/proc')).filter((name) => /^\d+$/.test(name))) {
     const directory = machine.at(`/proc/${process}/fd`);
-    for (const descriptor of list(directory)) {
-      const [, inode = ''] = /^socket:\[(\d+)\]$/.exec(readLink(path.join(directory, descriptor))) ?? [];
+    for (const descriptor of namesIn(directory)) {
+      const [, inode = ''] =
+        /^socket:\[(\d+)\]$/.exec(readLinkOrNull(path.join(directory, descriptor)) ?? '') ?? [];
       if (!inodes.has(inode)) continue;
-      const program = readLink(machine.at(`/proc/${process}/exe`));
+      const program = readLinkOrNull(machine.at(`/proc/${process}/exe`)) ?? '';
       const isIngress = readOrEmpty(machine.at(`/proc/${process}/cgroup`)).includes(
         '/trivet-ingress.service',
       );
@@ -46,29 +48,4 @@ function findOwners(machine: Machine, inodes: ReadonlySet<string>) {
     }
   }
   return found;
-}
-
-function list(directory: string): readonly string[] {
-  try {
-    return readdirSync(directory);
-  } catch {
-    return [];
-  }
-}
-
-/** Returns '' if the link does not exist any more: a process can end or close a file at any time. */
-function readLink(file: string): string {
-  try {
-    return readlinkSync(file);
-  } catch {
-    return '';
-  }
-}
-
-function readOrEmpty(file: string): string {
-  try {
-    return readFileSync(file, 'utf8');
-  } catch {
-    return '';
-  }
 }

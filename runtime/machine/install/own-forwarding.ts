@@ -4,7 +4,7 @@
  */
 
 import path from 'node:path';
-import { readdirSync, readFileSync } from '../../base/host/files.ts';
+import { namesIn, readOrEmpty } from '../../base/files/optional-files.ts';
 import type { Machine } from './machine.ts';
 import { readRecordOrNull } from './record.ts';
 
@@ -42,19 +42,5 @@ function readSysctls(machine: Pick<Machine, 'at'>): readonly (readonly [string, 
 }
 
 function filesIn(directory: string): readonly string[] {
-  try {
-    return readdirSync(directory).flatMap((name) =>
-      name.endsWith('.conf') ? path.join(directory, name) : [],
-    );
-  } catch {
-    return [];
-  }
-}
-
-function readOrEmpty(file: string): string {
-  try {
-    return readFileSync(file, 'utf8');
-  } catch {
-    return '';
-  }
+  return namesIn(directory).flatMap((name) => (name.endsWith('.conf') ? path.join(directory, name) : []));
 }

@@ -7,6 +7,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { getAsset, isSea } from 'node:sea';
 import { gunzipSync, gzipSync } from 'node:zlib';
+import { orNull } from '../../base/or-null.ts';
 
 /** Contents by name, such as `trivet.service` and `images/pause/rootfs/pause`. */
 export type PackedFiles = ReadonlyMap<string, Uint8Array>;
@@ -42,11 +43,7 @@ export function decodePackedFiles(bytes: Uint8Array): PackedFiles {
 /** Returns null if this executable does not contain the packed files. */
 export function readPackedFiles(): PackedFiles | null {
   if (isSea()) {
-    try {
-      return decodePackedFiles(new Uint8Array(getAsset(packedFilesName)));
-    } catch {
-      return null;
-    }
+    return orNull(() => decodePackedFiles(new Uint8Array(getAsset(packedFilesName))));
   }
   const beside = path.join(import.meta.dirname, packedFilesName);
   return existsSync(beside) ? decodePackedFiles(readFileSync(beside)) : null;

@@ -8,6 +8,7 @@ import * as z from 'zod';
 import { tunnelNames } from '../../base/cluster-network.ts';
 import { writeFileDurably } from '../../base/files/durable.ts';
 import { readFileSync } from '../../base/host/files.ts';
+import { orNull } from '../../base/or-null.ts';
 import { defineRecord } from '../../base/records/record.ts';
 import { firewallModes } from './firewall/entries.ts';
 import type { Machine } from './machine.ts';
@@ -52,22 +53,13 @@ export const installationRecord = defineRecord({
  * @throws RecordError
  */
 export function readRecord(machine: Pick<Machine, 'at'>): InstallationRecord | null {
-  let text: string;
-  try {
-    text = readFileSync(machine.at(installPaths.record), 'utf8');
-  } catch {
-    return null;
-  }
-  return installationRecord.decode(text);
+  const text = orNull(() => readFileSync(machine.at(installPaths.record), 'utf8'));
+  return text === null ? null : installationRecord.decode(text);
 }
 
 /** Returns null also if the record is damaged. An installation then writes a new one, with the same paths. */
 export function readRecordOrNull(machine: Pick<Machine, 'at'>): InstallationRecord | null {
-  try {
-    return readRecord(machine);
-  } catch {
-    return null;
-  }
+  return orNull(() => readRecord(machine));
 }
 
 /** Writes only a changed record, so that a machine with a full disk still starts. */

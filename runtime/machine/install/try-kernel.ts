@@ -2,7 +2,7 @@
  * Tries the features that containers need, each in namespaces that end with the trial. So the kernel itself
  * answers, whatever its version and configuration say, and the host's network stays as it is.
  */
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { compareVersions } from '../../base/version-order.ts';
 import { type Machine, nearestDirectory } from './machine.ts';
@@ -29,12 +29,8 @@ const otherKernel = 'Install the distribution’s package with further kernel mo
 
 export function tryKernel(machine: Machine, inputs: TrialInputs): KernelVerdict {
   const parent = nearestDirectory(machine, installPaths.data);
-  const directory = mkdtempSync(path.join(machine.at(parent), '.trivet-trial-'));
-  try {
-    return runTrials(machine, inputs, directory);
-  } finally {
-    rmSync(directory, { recursive: true, force: true });
-  }
+  using directory = mkdtempDisposableSync(path.join(machine.at(parent), '.trivet-trial-'));
+  return runTrials(machine, inputs, directory.path);
 }
 
 function runTrials(machine: Machine, inputs: TrialInputs, directory: string): KernelVerdict {

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { readGeometry, usedRanges } from '../../base/formats/fat/used.ts';
 import type { PartitionTable } from '../../base/formats/gpt/gpt.ts';
 import { open } from '../../base/host/async-files.ts';
+import { orNull } from '../../base/or-null.ts';
 import type { SystemDiskRule } from '../../config/disks-schema.ts';
 import { readBytes } from '../disks/disk-content.ts';
 
@@ -45,11 +46,7 @@ export function hasMediumLabel(start: Uint8Array): boolean {
 
 /** Whether a file or disk is an installer's medium. */
 export function isInstaller(file: string): boolean {
-  try {
-    return hasMediumLabel(readBytes(file, 0, labelOffset + mediumLabel.length));
-  } catch {
-    return false;
-  }
+  return orNull(() => hasMediumLabel(readBytes(file, 0, labelOffset + mediumLabel.length))) ?? false;
 }
 
 /** Describes a file, or a range of it. */

@@ -8,15 +8,9 @@
 
 import path from 'node:path';
 import { readBootId } from '../../base/boot-id.ts';
-import {
-  closeSync,
-  fdatasyncSync,
-  mkdirSync,
-  openSync,
-  readFileSync,
-  renameSync,
-  writeSync,
-} from '../../base/host/files.ts';
+import { readTextIfPresent } from '../../base/files/durable.ts';
+import { openScoped } from '../../base/files/scoped-file.ts';
+import { fdatasyncSync, mkdirSync, renameSync, writeSync } from '../../base/host/files.ts';
 import { cursorPattern, importantMessages, type ReadJournal } from './read-journal.ts';
 
 const fileBytes = 512 * 1024;
@@ -43,7 +37,7 @@ export class SavedLog {
   async save(): Promise<void> {
     const { directory, read, boot } = this.#options;
     const [current, earlier] = this.#files();
-    const saved = readIfPresent(current);
+    const saved = readTextIfPresent(current) ?? '';
     const last = [...saved.matchAll(cursorLines)].at(-1)?.[1] ?? '';
     // The journal starts empty at each boot, so it does not know the cursors of earlier boots.
     const after = bootOf(last) === boot && cursorPattern.test(last) ? last : null;
@@ -52,19 +46,15 @@ export class SavedLog {
     const bytes = Buffer.from(`${text}-- cursor: ${cursor}\n`);
     mkdirSync(directory, { recursive: true, mode: 0o700 });
     if (Buffer.byteLength(saved) + bytes.length > fileBytes) renameSync(current, earlier);
-    const file = openSync(current, 'a', 0o600);
-    try {
-      writeSync(file, bytes);
-      fdatasyncSync(file);
-    } finally {
-      closeSync(file);
-    }
+    using opened = openScoped(current, 'a', 0o600);
+    writeSync(opened.descriptor, bytes);
+    fdatasyncSync(opened.descriptor);
   }
 
   /** The saved messages of earlier boots, the oldest first; '' if there are none. */
   readEarlier(): string {
     const [current, earlier] = this.#files();
-    const text = readIfPresent(earlier) + readIfPresent(current);
+    const text = (readTextIfPresent(earlier) ?? '') + (readTextIfPresent(current) ?? '');
     let written = '';
     let boot = '';
     let at = 0;
@@ -92,13 +82,4 @@ function bootOf(cursor: string): string {
 /** The ID of this boot, as the journal writes it. */
 export function presentBoot(): string {
   return readBootId().replaceAll('-', '');
-}
-
-function readIfPresent(file: string): string {
-  try {
-    return readFileSync(file, 'utf8');
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return '';
-    throw error;
-  }
 }

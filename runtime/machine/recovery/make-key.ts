@@ -4,11 +4,12 @@
  * power cut may have left a key that no operator can read.
  */
 import { execFile } from 'node:child_process';
-import { closeSync, openSync, readdirSync, readFileSync, readSync } from 'node:fs';
+import { readdirSync, readFileSync, readSync } from 'node:fs';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import * as z from 'zod';
 import { writeFileDurably } from '../../base/files/durable.ts';
+import { openScoped } from '../../base/files/scoped-file.ts';
 import { removeDurably, withWritableBootPartition, writeBootFile } from '../updates/boot-partition.ts';
 import type { Device } from '../updates/device.ts';
 import { type Receiver, sealKey } from './sealed-key.ts';
@@ -92,12 +93,8 @@ const header = {
 
 function readVolume(partition: string): string {
   const bytes = Buffer.alloc(header.bytes);
-  const descriptor = openSync(partition, 'r');
-  try {
-    readSync(descriptor, bytes, 0, bytes.length, 0);
-  } finally {
-    closeSync(descriptor);
-  }
+  using opened = openScoped(partition, 'r');
+  readSync(opened.descriptor, bytes, 0, bytes.length, 0);
   if (!bytes.subarray(0, header.magic.length).equals(header.magic))
     throw new RecoveryError(`${partition} is not encrypted (LUKS2), so it needs no recovery key.`);
   return bytes.toString('latin1', ...header.uuid).replace(/\0.*$/s, '');

@@ -16,6 +16,7 @@ import {
   randomBytes,
 } from 'node:crypto';
 import * as z from 'zod';
+import { orNull } from '../../base/or-null.ts';
 
 const fileLimitCharacters = 16 * 1024;
 const nonceBytes = 12;
@@ -103,11 +104,7 @@ export function openSealedKey(text: string, privateKey: string): Opened {
 
 function parse(text: string): SealedFile | null {
   if (text.length > fileLimitCharacters) return null;
-  try {
-    return sealedSchema.safeParse(JSON.parse(text)).data ?? null;
-  } catch {
-    return null;
-  }
+  return orNull(() => sealedSchema.safeParse(JSON.parse(text)).data ?? null);
 }
 
 type Head = Omit<SealedFile, 'sealed'>;

@@ -5,6 +5,7 @@
 
 import path from 'node:path';
 import { syncDirectory } from '../../base/files/durable.ts';
+import { openScoped } from '../../base/files/scoped-file.ts';
 import {
   closeSync,
   createReadStream,
@@ -123,13 +124,9 @@ export async function writeKernelImage(
 
 /** Writes the first sector. A disk writes one sector completely or not at all. */
 export function makeStartable(file: string, firstSector: Uint8Array): void {
-  const descriptor = openSync(file, 'r+');
-  try {
-    writeSync(descriptor, firstSector, 0, firstSector.length, 0);
-    fsyncSync(descriptor);
-  } finally {
-    closeSync(descriptor);
-  }
+  using opened = openScoped(file, 'r+');
+  writeSync(opened.descriptor, firstSector, 0, firstSector.length, 0);
+  fsyncSync(opened.descriptor);
 }
 
 /**
@@ -180,13 +177,9 @@ export function resetBiosTries(device: Device): void {
 function writeSector(file: string, bytes: Uint8Array): void {
   const isNew = !existsSync(file);
   mkdirSync(path.dirname(file), { recursive: true });
-  const descriptor = openSync(file, isNew ? 'w' : 'r+');
-  try {
-    writeSync(descriptor, bytes, 0, bytes.length, 0);
-    fsyncSync(descriptor);
-  } finally {
-    closeSync(descriptor);
-  }
+  using opened = openScoped(file, isNew ? 'w' : 'r+');
+  writeSync(opened.descriptor, bytes, 0, bytes.length, 0);
+  fsyncSync(opened.descriptor);
   if (isNew) syncDirectory(path.dirname(file));
 }
 

@@ -5,7 +5,7 @@
  * machine. If the cause must lie elsewhere, the version is marked good anyway.
  */
 
-import { readdirSync } from 'node:fs';
+import { namesIn } from '../../base/files/optional-files.ts';
 import { packageTarget } from '../../base/package-version.ts';
 import { readBiosStart } from './bios/bios-tries.ts';
 import { markGood, removeCountedCopies } from './boot-partition.ts';
@@ -83,9 +83,5 @@ function readTrial(device: Device): BootState | null {
  * variable `LoaderBootCountPath`.
  */
 function loaderCounts({ paths }: Device): boolean {
-  try {
-    return readdirSync(paths.efiVariables).some((name) => name.startsWith('LoaderBootCountPath-'));
-  } catch {
-    return false;
-  }
+  return namesIn(paths.efiVariables).some((name) => name.startsWith('LoaderBootCountPath-'));
 }

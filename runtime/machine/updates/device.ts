@@ -4,9 +4,11 @@
  */
 import path from 'node:path';
 import * as z from 'zod';
+import { readOrEmpty } from '../../base/files/optional-files.ts';
 import { readFileSync, writeFileSync } from '../../base/host/files.ts';
 import { spawnSync } from '../../base/host/programs.ts';
 import { fileSlots } from '../../base/local-node.ts';
+import { orNull } from '../../base/or-null.ts';
 import { packageDirectory } from '../../base/package-version.ts';
 import { updateKeySchema } from './encryption.ts';
 import { signedDocumentSchema } from './source/signed-document.ts';
@@ -138,12 +140,8 @@ export interface Device {
  * @throws `UpdateError` if it is a Trivet image whose facts are damaged.
  */
 export function readImageFacts(paths: DevicePaths = devicePaths): ImageFacts | null {
-  let text: string;
-  try {
-    text = readFileSync(paths.imageFacts, 'utf8');
-  } catch {
-    return null;
-  }
+  const text = orNull(() => readFileSync(paths.imageFacts, 'utf8'));
+  if (text === null) return null;
   try {
     return imageSchema.parse(JSON.parse(text));
   } catch (cause) {
@@ -156,11 +154,7 @@ export function readImageFacts(paths: DevicePaths = devicePaths): ImageFacts | n
  * damage.
  */
 export function readImageFactsIfValid(): ImageFacts | null {
-  try {
-    return readImageFacts();
-  } catch {
-    return null;
-  }
+  return orNull(readImageFacts);
 }
 
 /** @throws `UpdateError` if the image's facts are missing or damaged, or the running slot is unknown. */
@@ -176,12 +170,7 @@ export function readDevice(paths: DevicePaths = devicePaths, actions = realActio
 }
 
 function readSlot(paths: DevicePaths): Slot {
-  let text = '';
-  try {
-    text = readFileSync(paths.slot, 'utf8').trim();
-  } catch {
-    // If the file cannot be read, `text` stays empty, which leads to the error below.
-  }
+  const text = readOrEmpty(paths.slot).trim();
   if (text === 'a' || text === 'b') return text;
   throw new UpdateError(
     'device',

@@ -2,7 +2,10 @@
  * Reads the sections of a kernel image (UKI). The section `.osrel` is the os-release file of the system that
  * the image starts. If the file is damaged, `readImageVersion` returns null.
  */
+
+import { openScoped } from '../../base/files/scoped-file.ts';
 import { closeSync, openSync, readSync } from '../../base/host/files.ts';
+import { orNull } from '../../base/or-null.ts';
 
 /**
  * The layout of a PE/COFF file: the offset of the pointer to the header, the size of the header, and the size
@@ -42,11 +45,7 @@ export function readImageVersion(file: string): string | null {
 
 /** Null if it cannot be read. */
 export function readOsRelease(file: string): string | null {
-  try {
-    return readSection(file, '.osrel');
-  } catch {
-    return null;
-  }
+  return orNull(() => readSection(file, '.osrel'));
 }
 
 export function readSection(file: string, name: string): string | null {
@@ -62,16 +61,13 @@ export function readSection(file: string, name: string): string | null {
 export type ReadBytes = (offset: number, length: number) => Buffer;
 
 export function readingFile<Result>(file: string, work: (read: ReadBytes) => Result): Result {
-  const descriptor = openSync(file, 'r');
-  try {
-    return work((offset, length) => {
-      const bytes = Buffer.alloc(length);
-      if (readSync(descriptor, bytes, 0, length, offset) !== length) throw new RangeError('it ends too soon');
-      return bytes;
-    });
-  } finally {
-    closeSync(descriptor);
-  }
+  using opened = openScoped(file, 'r');
+  return work((offset, length) => {
+    const bytes = Buffer.alloc(length);
+    if (readSync(opened.descriptor, bytes, 0, length, offset) !== length)
+      throw new RangeError('it ends too soon');
+    return bytes;
+  });
 }
 
 export function findSection(read: ReadBytes, name: string): { offset: number; sizeBytes: number } | null {

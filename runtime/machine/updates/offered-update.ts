@@ -10,6 +10,7 @@
 import type { Socket } from 'node:net';
 import * as z from 'zod';
 import { operatorMethod } from '../../admin/protocol.ts';
+import { orNull } from '../../base/or-null.ts';
 import { spentBuffers } from '../../base/spent-buffers.ts';
 import { signedDocumentSchema } from './source/signed-document.ts';
 import { UpdateError } from './update-error.ts';
@@ -206,9 +207,5 @@ function drained(socket: Socket): Promise<void> {
 }
 
 function parseJson(line: string): unknown {
-  try {
-    return JSON.parse(line);
-  } catch {
-    return null;
-  }
+  return orNull(() => JSON.parse(line));
 }

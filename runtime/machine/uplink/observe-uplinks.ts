@@ -18,7 +18,7 @@ export interface Uplinks {
   readonly first: string | null;
   readonly second: { readonly name: string; readonly address: string; readonly nameServers: string[] } | null;
   /** Links that were the second uplink before they got their name. networkd leaves them in its group. */
-  readonly strays: readonly string[];
+  readonly formerSeconds: readonly string[];
 }
 
 export async function observeUplinks(): Promise<Uplinks> {
@@ -28,7 +28,7 @@ export async function observeUplinks(): Promise<Uplinks> {
   const addresses = links.flatMap((link) => link.addr_info.map((info) => ({ ...link, ...info })));
   const first = addresses.find(({ ifname, scope }) => ifname === route?.dev && scope === 'global');
   const second = addresses.find(({ label }) => label === uplinkLabel);
-  const isStray = ({ group, addr_info }: Link): boolean =>
+  const isFormerSecond = ({ group, addr_info }: Link): boolean =>
     group === String(uplinkNumber) &&
     addr_info.length > 0 &&
     addr_info.every(({ label }) => label !== uplinkLabel);
@@ -37,7 +37,7 @@ export async function observeUplinks(): Promise<Uplinks> {
     second: second
       ? { name: second.ifname, address: second.local, nameServers: leasedServers(second) }
       : null,
-    strays: links.filter(isStray).map(({ ifname }) => ifname),
+    formerSeconds: links.filter(isFormerSecond).map(({ ifname }) => ifname),
   };
 }
 

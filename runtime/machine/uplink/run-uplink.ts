@@ -53,8 +53,8 @@ class UplinkWatch {
   }
 
   async round(): Promise<UplinkStatus> {
-    const { first, second, strays } = await observeUplinks();
-    for (const name of strays) await runProgram('ip', ['link', 'set', name, 'group', '0']);
+    const { first, second, formerSeconds } = await observeUplinks();
+    for (const name of formerSeconds) await runProgram('ip', ['link', 'set', name, 'group', '0']);
     const isNew = second?.address !== this.#routing?.address;
     await this.#route(second);
     const firstWorks = await this.#probe(first);

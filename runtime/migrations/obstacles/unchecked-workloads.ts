@@ -4,13 +4,13 @@
  */
 import { createHash } from 'node:crypto';
 import path from 'node:path';
+import { namesIn } from '../../base/files/optional-files.ts';
 import type {
   StatefulSet,
   StatefulSetSpec,
 } from '../../kubernetes/api/schemas/generated/types/api-apps-v1.ts';
 import type { CronJob } from '../../kubernetes/api/schemas/generated/types/api-batch-v1.ts';
 import type { Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
-import { namesIn } from '../../kubernetes/node/logs/log-files.ts';
 import type { Obstacle, StoredSite } from '../migration.ts';
 
 interface Workload {

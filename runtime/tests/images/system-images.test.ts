@@ -6,6 +6,7 @@ import path from 'node:path';
 import t from 'tap';
 import { linkJobs } from '../../../image/builder/native/testing/programs.ts';
 import { realClock } from '../../base/clock.ts';
+import { namesIn } from '../../base/files/optional-files.ts';
 import { encodeEntry } from '../../base/formats/tar/entry.ts';
 import { siteSource } from '../../components/images/pulls/site-source.ts';
 import { Copies } from '../../components/images/store/keep-copies.ts';
@@ -28,7 +29,6 @@ import {
 } from '../../kubernetes/node/engine/testing/engine.ts';
 import { writeImage } from '../../kubernetes/node/engine/testing/write-image.ts';
 import { Images } from '../../kubernetes/node/images/provide-image.ts';
-import { namesIn } from '../../kubernetes/node/logs/log-files.ts';
 import { until } from '../../testing/until.ts';
 
 t.setTimeout(180_000);

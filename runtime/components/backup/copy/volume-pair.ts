@@ -1,13 +1,13 @@
 /** Copies the files of one volume of this node into another, through the helper. */
 
 import path from 'node:path';
+import { namesIn } from '../../../base/files/optional-files.ts';
 import { askHelper, HelperError } from '../../../base/helper.ts';
 import { mkdirSync, rmSync } from '../../../base/host/files.ts';
 import { randomUUID } from '../../../base/host/random.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { keyOf } from '../../../kubernetes/client/object-ref.ts';
 import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
-import { namesIn } from '../../../kubernetes/node/logs/log-files.ts';
 import { makeRoom } from '../../../kubernetes/node/volumes/empty-trash.ts';
 import { diskTopOf, findVolumeData } from '../../../kubernetes/node/volumes/volume-data.ts';
 import { roomIn, spareBytesIn } from '../../storage/node/free-space.ts';

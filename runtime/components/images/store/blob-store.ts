@@ -5,10 +5,10 @@
 import path from 'node:path';
 import type { DiskSpace } from '../../../base/files/disk-space.ts';
 import { makeDirectoryDurably, syncDirectory } from '../../../base/files/durable.ts';
+import { namesIn } from '../../../base/files/optional-files.ts';
 import { open, readFile, rename, rm } from '../../../base/host/async-files.ts';
 import { existsSync, statSync } from '../../../base/host/files.ts';
 import { spareBytesOf } from '../../../kubernetes/node/images/plentiful-disk.ts';
-import { namesIn } from '../../../kubernetes/node/logs/log-files.ts';
 import { hasDigest } from '../../../kubernetes/node/repair/image-record.ts';
 import { ImageError } from '../image-error.ts';
 import { type Blob, maxDocumentBytes } from '../manifest.ts';

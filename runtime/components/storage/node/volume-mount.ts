@@ -2,9 +2,9 @@
 
 import path from 'node:path';
 import { readTextIfPresent } from '../../../base/files/durable.ts';
+import { namesIn } from '../../../base/files/optional-files.ts';
 import { type AskHelper, HelperError, type HelperRequest } from '../../../base/helper.ts';
 import { existsSync, readFileSync, statSync, writeFileSync } from '../../../base/host/files.ts';
-import { namesIn } from '../../../kubernetes/node/logs/log-files.ts';
 import { localVolumePath } from '../../../kubernetes/node/volumes/kubelet-layout.ts';
 import { mountsFolder } from './folders.ts';
 

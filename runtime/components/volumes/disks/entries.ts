@@ -1,8 +1,8 @@
 /** Lists the volumes on this machine's disks. It needs no cluster. */
 import path from 'node:path';
 import { readTextIfPresent } from '../../../base/files/durable.ts';
+import { namesIn } from '../../../base/files/optional-files.ts';
 import { existsSync, lstatSync } from '../../../base/host/files.ts';
-import { namesIn } from '../../../kubernetes/node/logs/log-files.ts';
 import { localVolumePath } from '../../../kubernetes/node/volumes/kubelet-layout.ts';
 import { findVolumeData, mountedDisks } from '../../../kubernetes/node/volumes/volume-data.ts';
 import { readLabel, type VolumeLabel } from '../../../kubernetes/node/volumes/volume-labels.ts';

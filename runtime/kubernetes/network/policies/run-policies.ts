@@ -1,6 +1,7 @@
 /** Keeps the kernel's rules in step with the NetworkPolicies, and holds new pods back until they are. */
-import { type Clock, pause } from '../../../base/clock.ts';
+import { pause } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
+import { within, withTimeLimit } from '../../../base/within.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { openWorkQueue, type WorkQueue } from '../../client/machinery/work-queue.ts';
 import type { NetworkContext } from '../context.ts';
@@ -79,9 +80,12 @@ export class Policies {
     this.#observer.expireSandboxes();
     await this.#catchUp(pod.namespace);
     if (!this.#hasPolicies()) return;
-    await within(this.#options.clock, admitMilliseconds, this.#cover(sandbox)).catch((error: unknown) => {
-      if (this.#observer.policies.lister.all().some((policy) => isolates(policy, pod))) throw error;
-    });
+    const whyLate = () => new Error(`no result after ${admitMilliseconds / 1000} s`);
+    await withTimeLimit(this.#options.clock, admitMilliseconds, this.#cover(sandbox), whyLate).catch(
+      (error: unknown) => {
+        if (this.#observer.policies.lister.all().some((policy) => isolates(policy, pod))) throw error;
+      },
+    );
   }
 
   #hasPolicies(): boolean {
@@ -97,7 +101,7 @@ export class Policies {
     const of = { ...networkPolicies, namespace, metadataOnly: true };
     const stored = quorum.isLost
       ? null
-      : await within(clock, apiMilliseconds, api.list(of)).catch(() => null);
+      : await within(apiMilliseconds, api.list(of), clock).catch(() => null);
     const versions = stored?.items.map(({ metadata }) => metadata.resourceVersion ?? '') ?? [];
     const endMilliseconds = clock.now() + admitMilliseconds;
     while (!hasSynced() || !versions.every(hasReached)) {
@@ -133,13 +137,4 @@ export class Policies {
     await this.#table.write(plan ?? noRules);
     return observed?.local.flatMap(({ links }) => links) ?? [];
   }
-}
-
-function within<Result>(clock: Clock, milliseconds: number, work: Promise<Result>): Promise<Result> {
-  return new Promise((resolve, reject) => {
-    const cancel = clock.after(milliseconds, () =>
-      reject(new Error(`no result after ${milliseconds / 1000} s`)),
-    );
-    work.then(resolve, reject).finally(cancel);
-  });
 }

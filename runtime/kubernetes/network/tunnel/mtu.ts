@@ -1,7 +1,7 @@
 /** Derives the MTU of the tunnel and of pods from the machine's links. */
-import { readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { isClusterLink } from '../../../base/cluster-network.ts';
+import { readOrEmpty } from '../../../base/files/optional-files.ts';
 
 export interface Link {
   readonly name: string;
@@ -30,6 +30,7 @@ export function mtuOver(links: readonly Link[], link: string | null = null): num
 
 /** Returns the machine's own links that have an address. */
 export function readLinks(names = Object.keys(networkInterfaces()), root = ''): readonly Link[] {
+  // A link can disappear while its file is read, and IPv6 can be switched off.
   const defaults = [
     ...readOrEmpty(`${root}/proc/net/route`).matchAll(/^(\S+)\t0{8}\t(?:\S+\t){5}0{8}\t/gm),
     ...readOrEmpty(`${root}/proc/net/ipv6_route`).matchAll(/^0{32} 00 .* (\S+)$/gm),
@@ -42,13 +43,4 @@ export function readLinks(names = Object.keys(networkInterfaces()), root = ''): 
       hasDefaultRoute: defaults.includes(name),
     }))
     .filter(({ mtu }) => mtu > 0);
-}
-
-/** A link can disappear while its file is read, and IPv6 can be switched off. */
-function readOrEmpty(file: string): string {
-  try {
-    return readFileSync(file, 'utf8');
-  } catch {
-    return '';
-  }
 }

@@ -1,5 +1,6 @@
 /** Answers requests for the logs and processes of pods that run on this node. */
 import path from 'node:path';
+import { namesIn } from '../../../base/files/optional-files.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { ApiError } from '../../api/status.ts';
@@ -8,7 +9,6 @@ import { readFlag } from '../../apiserver/request/flags.ts';
 import type { CriClient } from '../engine/cri-client.ts';
 import { type CriMessage, cri } from '../engine/cri-messages.ts';
 import { openStream, type StreamRequest } from '../engine/streams.ts';
-import { namesIn } from '../logs/log-files.ts';
 import { streamLog } from '../logs/stream-log.ts';
 import { podUidLabel } from '../pods/labels.ts';
 import { logPath, type PodDirectories, podPathsOf } from '../pods/paths.ts';

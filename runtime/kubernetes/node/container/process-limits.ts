@@ -1,6 +1,6 @@
 /** Limits the processes of pods, so that a fork bomb leaves room for other pods and for the system. */
 
-import { readFileSync } from '../../../base/host/files.ts';
+import { readOrEmpty } from '../../../base/files/optional-files.ts';
 import type { PodGroup } from './pod-groups.ts';
 import type { Machine } from './resources.ts';
 
@@ -28,16 +28,11 @@ export function withProcessLimits(
 }
 
 /** Returns `Machine.maxProcesses`. */
-export function readMaxProcesses(memoryBytes: number, read = textOf): number | undefined {
+export function readMaxProcesses(
+  memoryBytes: number,
+  read: (file: string) => string = readOrEmpty,
+): number | undefined {
   if (!/\bpids\b/.test(read('/sys/fs/cgroup/cgroup.controllers'))) return undefined;
   const limitOf = (name: string) => Number(read(`/proc/sys/kernel/${name}`)) || memoryBytes / bytesPerThread;
   return Math.min(limitOf('threads-max'), limitOf('pid_max'));
-}
-
-function textOf(file: string): string {
-  try {
-    return readFileSync(file, 'utf8');
-  } catch {
-    return '';
-  }
 }

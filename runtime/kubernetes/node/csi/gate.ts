@@ -1,8 +1,8 @@
 /** The node's only entry to CSI. It loads the other files when the first driver or volume appears. */
 
+import { namesIn } from '../../../base/files/optional-files.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { Problem } from '../../../base/problems/problem.ts';
-import { namesIn } from '../logs/log-files.ts';
 import type { ProvideCsi } from '../volumes/volume-context.ts';
 import type { NodeCsi } from './node-csi.ts';
 import type { CsiOptions } from './options.ts';

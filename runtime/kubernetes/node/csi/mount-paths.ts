@@ -13,8 +13,8 @@ import {
   writeFileSync,
 } from 'node:fs';
 import path from 'node:path';
+import { namesIn } from '../../../base/files/optional-files.ts';
 import { attachmentName } from '../../controllers/csi/demands.ts';
-import { namesIn } from '../logs/log-files.ts';
 import { parseMounts } from '../stats/machine/disks.ts';
 import type { CsiOptions } from './options.ts';
 import { type CsiVolume, hashOf, pluginPath } from './plan-volume.ts';

@@ -12,10 +12,10 @@ import {
   readTextIfPresent,
   writeFileDurablySoon,
 } from '../../../base/files/durable.ts';
+import { namesIn } from '../../../base/files/optional-files.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { defineRecord } from '../../../base/records/record.ts';
 import { volumeNameOf } from '../../controllers/csi/demands.ts';
-import { namesIn } from '../logs/log-files.ts';
 import type { CsiOptions } from './options.ts';
 import { hashOf } from './plan-volume.ts';
 

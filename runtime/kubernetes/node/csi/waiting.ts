@@ -1,5 +1,6 @@
 /** Limits how long the work for a pod waits for a driver, so that the pod's events say what it waits for. */
 import { pause } from '../../../base/clock.ts';
+import { withTimeLimit } from '../../../base/within.ts';
 import { VolumeNotReady } from '../volumes/volume-driver.ts';
 import type { CsiOptions } from './options.ts';
 
@@ -21,8 +22,5 @@ export async function poll<T>({ clock, signal }: CsiOptions, look: () => Promise
 
 /** The work goes on after the limit. */
 export function waitBriefly({ clock }: CsiOptions, work: Promise<void>, message: string): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const callOff = clock.after(waitMilliseconds, () => reject(new VolumeNotReady(message)));
-    work.then(resolve, reject).finally(callOff);
-  });
+  return withTimeLimit(clock, waitMilliseconds, work, () => new VolumeNotReady(message));
 }

@@ -5,7 +5,8 @@
  */
 import path from 'node:path';
 import { syncDirectory } from '../../../base/files/durable.ts';
-import { readlinkSync, rmSync, symlinkSync } from '../../../base/host/files.ts';
+import { readLinkOrNull } from '../../../base/files/optional-files.ts';
+import { rmSync, symlinkSync } from '../../../base/host/files.ts';
 import { sleep } from '../../../base/host/time.ts';
 import { ContainerdApi, snapshotter } from './containerd-api.ts';
 import { openCriClient } from './cri-client.ts';
@@ -79,7 +80,7 @@ async function provideSnapshot(api: ContainerdApi, layer: string, directory: str
   if (known !== null) {
     // A snapshot without this label comes from a registry, and has its own copy of the files.
     const link = known.info?.labels[linkLabel];
-    if (link !== undefined && targetOf(link) !== directory) replaceByLink(link, directory);
+    if (link !== undefined && readLinkOrNull(link) !== directory) replaceByLink(link, directory);
     return;
   }
   const key = `root-image-${layer}`;
@@ -89,15 +90,6 @@ async function provideSnapshot(api: ContainerdApi, layer: string, directory: str
   const link = mounts[0]!.source;
   replaceByLink(link, directory);
   await api.call('commitSnapshot', { snapshotter, name: layer, key, labels: { [linkLabel]: link } });
-}
-
-/** Returns null if there is no link. */
-function targetOf(link: string): string | null {
-  try {
-    return readlinkSync(link);
-  } catch {
-    return null;
-  }
 }
 
 /** @param place an empty directory or a link. The target of an old link is left untouched. */

@@ -5,11 +5,11 @@
 import { createCipheriv, createDecipheriv, createHmac, hash, hkdfSync } from 'node:crypto';
 import path from 'node:path';
 import { wipeFile, writeFileDurablySoon } from '../../../base/files/durable.ts';
+import { namesIn } from '../../../base/files/optional-files.ts';
 import { mkdir, open, rename, rm, writeFile } from '../../../base/host/async-files.ts';
 import { existsSync, readFileSync } from '../../../base/host/files.ts';
 import { randomBytes } from '../../../base/host/random.ts';
 import { parseJson, stringifyJson } from '../../api/schemas/json-text.ts';
-import { namesIn } from '../logs/log-files.ts';
 
 const format = 'trivet-local-copy-1';
 const saltName = 'salt';

@@ -5,8 +5,8 @@
  */
 import path from 'node:path';
 import { readDiskSpace } from '../../../base/files/disk-space.ts';
+import { namesIn } from '../../../base/files/optional-files.ts';
 import { mkdirSync, renameSync, rmSync, statSync } from '../../../base/host/files.ts';
-import { namesIn } from './log-files.ts';
 import {
   budgetFor,
   chooseFiles,

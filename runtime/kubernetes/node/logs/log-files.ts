@@ -4,7 +4,7 @@
  * number is the newest, even if the clock was changed.
  */
 import path from 'node:path';
-import { readdirSync } from '../../../base/host/files.ts';
+import { namesIn } from '../../../base/files/optional-files.ts';
 
 /** Returns the numbers of the full files, the oldest first. */
 export function fullFiles(file: string): readonly number[] {
@@ -14,13 +14,4 @@ export function fullFiles(file: string): readonly number[] {
     .map((name) => Number(name.slice(start.length)))
     .filter(Number.isInteger)
     .toSorted((a, b) => a - b);
-}
-
-/** Returns the names in a directory; none if there is no such directory. */
-export function namesIn(directory: string): readonly string[] {
-  try {
-    return readdirSync(directory);
-  } catch {
-    return [];
-  }
 }

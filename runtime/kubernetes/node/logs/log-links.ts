@@ -4,11 +4,11 @@
  */
 import { chmodSync, existsSync, lstatSync, mkdirSync, readlinkSync, symlinkSync, unlinkSync } from 'node:fs';
 import path from 'node:path';
+import { namesIn } from '../../../base/files/optional-files.ts';
 import type { Log } from '../../../base/logging/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { ObservedPod } from '../plan/observed.ts';
 import { logPath, type PodDirectories, podPathsOf } from '../pods/paths.ts';
-import { namesIn } from './log-files.ts';
 
 /** A file name has at most 255 bytes, including `.log`. */
 const maxStem = 251;

@@ -10,13 +10,14 @@ import { existsSync, renameSync, rmSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { type Clock, pause } from '../../../base/clock.ts';
 import { type DiskSpace, readDiskSpace } from '../../../base/files/disk-space.ts';
+import { namesIn } from '../../../base/files/optional-files.ts';
 import type { Log } from '../../../base/logging/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { CriClient } from '../engine/cri-client.ts';
 import { cri } from '../engine/cri-messages.ts';
 import { podUidLabel } from '../pods/labels.ts';
 import { logPath } from '../pods/paths.ts';
-import { fullFiles, namesIn } from './log-files.ts';
+import { fullFiles } from './log-files.ts';
 import { removeDeadLinks } from './log-links.ts';
 import { type LogFile, type LogLimits, limitsFor, planRotation, watchMilliseconds } from './plan-rotation.ts';
 

@@ -4,6 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
+import { orNull } from '../../../base/or-null.ts';
 import { listAt, stringAt } from '../../api/objects/read-path.ts';
 
 const listSchema = z.looseObject({ plugins: z.array(z.looseObject({ type: z.string() })) });
@@ -14,7 +15,7 @@ type PluginList = z.infer<typeof listSchema>;
  * @returns the new text; null if the file is correct
  */
 export function planPluginList(before: string | null, own: PluginList['plugins'][number]): string | null {
-  const list = parseList(before ?? '');
+  const list = orNull(() => listSchema.parse(JSON.parse(before ?? '')));
   const chained = (list?.plugins ?? []).filter(({ type }) => type !== own.type);
   const wanted = { cniVersion: '1.0.0', name: 'trivet', ...list, plugins: [own, ...chained] };
   return isDeepStrictEqual(wanted, list) ? null : JSON.stringify(wanted, null, 2);
@@ -26,17 +27,6 @@ export function otherPluginsOf(text: string | null): ReadonlySet<string> {
     stringAt(part, 'type'),
     ...[...listAt(part, 'plugins'), ...listAt(part, 'delegates')].flatMap(typesIn),
   ];
-  try {
-    return new Set(typesIn(JSON.parse(text ?? '')).filter((type) => type !== '' && type !== 'trivet'));
-  } catch {
-    return new Set();
-  }
-}
-
-function parseList(text: string): PluginList | null {
-  try {
-    return listSchema.parse(JSON.parse(text));
-  } catch {
-    return null;
-  }
+  const types = orNull(() => typesIn(JSON.parse(text ?? '')));
+  return new Set(types?.filter((type) => type !== '' && type !== 'trivet'));
 }

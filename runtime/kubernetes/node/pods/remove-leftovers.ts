@@ -1,9 +1,9 @@
 /** Removes the directories of pods that exist neither in the API nor in the container engine. */
 import { existsSync } from 'node:fs';
 import path from 'node:path';
+import { namesIn } from '../../../base/files/optional-files.ts';
 import type { AskHelper } from '../../../base/helper.ts';
 import { retireLogs } from '../logs/kept-logs.ts';
-import { namesIn } from '../logs/log-files.ts';
 import { unpublishPod } from '../volumes/kubelet-layout.ts';
 import { type PodDirectories, podPathsOf } from './paths.ts';
 

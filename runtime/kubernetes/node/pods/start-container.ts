@@ -1,7 +1,8 @@
 /** Starts a container of a pod, with its image, volumes and variables. */
 
-import { chmodSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { readTextIfPresent } from '../../../base/files/durable.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { containerRulesOf, dockerRulesOf } from '../../api/docker-rules.ts';
 import type { Container, FileKeySelector } from '../../api/schemas/generated/types/api-core-v1.ts';
@@ -109,7 +110,7 @@ async function configure(
   const { machine, allocatable, hostAddresses } = node();
   putFile(
     paths.hostsFile,
-    hostsFile(pod, sandbox.addresses, textOf('/etc/hosts') ?? '', hostAddresses),
+    hostsFile(pod, sandbox.addresses, readTextIfPresent('/etc/hosts') ?? '', hostAddresses),
     0o644,
   );
   putFile(paths.terminationMessage(container.name, restarts), '', 0o666);
@@ -218,11 +219,7 @@ function putFile(file: string, text: string, mode: number): void {
   mkdirSync(path.dirname(file), { recursive: true });
   // Compare the size first, because a container can make the file very large.
   const size = statSync(file, { throwIfNoEntry: false })?.size;
-  if (size !== Buffer.byteLength(text) || textOf(file) !== text) writeFileSync(file, text);
+  if (size !== Buffer.byteLength(text) || readTextIfPresent(file) !== text) writeFileSync(file, text);
   // The umask has removed permissions that all users in the container need.
   chmodSync(file, mode);
-}
-
-function textOf(file: string): string | null {
-  return existsSync(file) ? readFileSync(file, 'utf8') : null;
 }

@@ -3,8 +3,10 @@
  * `FallbackToLogsOnError`, a failed container without a message gets the end of its log instead.
  * (pkg/kubelet/kuberuntime: getTerminationMessage)
  */
-import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+import { fstatSync, readSync } from 'node:fs';
 import path from 'node:path';
+import { openScoped } from '../../../base/files/scoped-file.ts';
+import { orNull } from '../../../base/or-null.ts';
 import type { Container } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { textOfLog } from '../logs/log-line.ts';
 import type { ObservedContainer } from '../plan/observed.ts';
@@ -38,18 +40,10 @@ export function terminationMessage(
 
 /** Reads the end of a file. Returns '' if there is no such file. */
 function readEnd(file: string, bytes: number): string {
-  let descriptor: number;
-  try {
-    descriptor = openSync(file, 'r');
-  } catch {
-    return '';
-  }
-  try {
-    const { size } = fstatSync(descriptor);
-    const buffer = Buffer.alloc(Math.min(size, bytes));
-    const length = readSync(descriptor, buffer, 0, buffer.length, size - buffer.length);
-    return buffer.toString('utf8', 0, length);
-  } finally {
-    closeSync(descriptor);
-  }
+  using opened = orNull(() => openScoped(file, 'r'));
+  if (opened === null) return '';
+  const { size } = fstatSync(opened.descriptor);
+  const buffer = Buffer.alloc(Math.min(size, bytes));
+  const length = readSync(opened.descriptor, buffer, 0, buffer.length, size - buffer.length);
+  return buffer.toString('utf8', 0, length);
 }

@@ -1,16 +1,10 @@
 /** Reads the use of memory and processes from /proc and from cgroups v2. Missing values count as 0. */
-import { readFileSync } from '../../../base/host/files.ts';
+import { readOrEmpty } from '../../../base/files/optional-files.ts';
 
 /** Returns '' if the file cannot be read. */
 export type ReadText = (file: string) => string;
 
-export const readKernelFile: ReadText = (file) => {
-  try {
-    return readFileSync(file, 'latin1');
-  } catch {
-    return '';
-  }
-};
+export const readKernelFile: ReadText = (file) => readOrEmpty(file, 'latin1');
 
 export interface GroupMemory {
   /** Infinity if there is no limit. */

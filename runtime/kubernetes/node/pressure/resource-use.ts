@@ -1,5 +1,6 @@
 /** Lists what uses the disk and the memory of this node, for warnings and for the support bundle. */
-import { namesIn } from '../logs/log-files.ts';
+
+import { namesIn } from '../../../base/files/optional-files.ts';
 import { diskUse } from './disk-use.ts';
 import { readGroupMemory } from './kernel-files.ts';
 import { type LargeClaimsOptions, measureClaims } from './large-claims.ts';

@@ -4,8 +4,8 @@
  */
 import path from 'node:path';
 import { readTextIfPresent } from '../../../base/files/durable.ts';
+import { namesIn } from '../../../base/files/optional-files.ts';
 import { existsSync, writeFileSync } from '../../../base/host/files.ts';
-import { namesIn } from '../logs/log-files.ts';
 
 export interface OwnEngine {
   /** The number of containerd's starts since the boot. */

@@ -4,10 +4,10 @@ import { existsSync, rmSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { diskDirectory, isDiskMounted, readDiskRecords } from '../../../base/files/disk-records.ts';
 import { makeDirectoryDurably } from '../../../base/files/durable.ts';
+import { namesIn } from '../../../base/files/optional-files.ts';
 import { RecordFile } from '../../../base/files/record-file.ts';
 import type { ContainerdApi } from '../engine/containerd-api.ts';
 import { rootImageLabel } from '../engine/register-images.ts';
-import { namesIn } from '../logs/log-files.ts';
 import type { OwnEngine } from './engine-files.ts';
 import { type ImageRecord, pulledImageRecord, readImageParts } from './image-record.ts';
 

@@ -1,5 +1,6 @@
 /** Reads the kernel's files in /proc and /sys. A missing file, or one that a sandbox hides, is empty. */
-import { namesIn } from '../logs/log-files.ts';
+
+import { namesIn } from '../../../base/files/optional-files.ts';
 import { type ReadText, readKernelFile } from '../pressure/kernel-files.ts';
 
 export interface SystemFiles {

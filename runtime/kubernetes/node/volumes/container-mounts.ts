@@ -2,6 +2,7 @@
 import { realpathSync } from 'node:fs';
 import path from 'node:path';
 import { messageOf } from '../../../base/message-of.ts';
+import { orNull } from '../../../base/or-null.ts';
 import type { Container, VolumeMount } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { ConfigError } from '../container/config-error.ts';
 import { expand, namesIn } from '../container/expansion.ts';
@@ -123,12 +124,8 @@ function subPathOf({ environment }: MountContext, { subPath, subPathExpr = '' }:
  * volume. A container may have added links of its own.
  */
 function findFile(whole: string, below: string): string | null {
-  try {
-    const file = realpathSync(path.join(whole, below));
-    return file.startsWith(`${realpathSync(whole)}/`) ? file : null;
-  } catch {
-    return null;
-  }
+  const file = orNull(() => realpathSync(path.join(whole, below)));
+  return file?.startsWith(`${realpathSync(whole)}/`) ? file : null;
 }
 
 /** Removes the mount of the container's previous run, because its source may have been replaced since. */

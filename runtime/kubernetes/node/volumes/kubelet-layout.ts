@@ -4,10 +4,10 @@
  * in the pods' directory.
  */
 import path from 'node:path';
+import { namesIn } from '../../../base/files/optional-files.ts';
 import type { AskHelper } from '../../../base/helper.ts';
 import { existsSync } from '../../../base/host/files.ts';
 import type { Volume } from '../../api/schemas/generated/types/api-core-v1.ts';
-import { namesIn } from '../logs/log-files.ts';
 import type { PodPaths } from '../pods/paths.ts';
 
 const mode = 0o750;

@@ -11,6 +11,7 @@ import { eraseFiles } from '../../../base/erase.ts';
 import { type Decision, decisionSchema } from '../../../base/erase-decision.ts';
 import { readCheckedJson } from '../../../base/files/checked-json.ts';
 import { makeDirectoryDurably, syncDirectory, writeFileDurably } from '../../../base/files/durable.ts';
+import { namesIn } from '../../../base/files/optional-files.ts';
 import type { AskHelper } from '../../../base/helper.ts';
 import { existsSync, renameSync, rmdirSync, rmSync } from '../../../base/host/files.ts';
 import { randomBytes } from '../../../base/host/random.ts';
@@ -18,7 +19,6 @@ import { threadState } from '../../../base/host/thread-state.ts';
 import { dateNow } from '../../../base/host/time.ts';
 import type { Log } from '../../../base/logging/log.ts';
 import { defineRecord } from '../../../base/records/record.ts';
-import { namesIn } from '../logs/log-files.ts';
 import { diskTopOf, forgetVolumeData } from './volume-data.ts';
 import { factsSchema } from './volume-labels.ts';
 

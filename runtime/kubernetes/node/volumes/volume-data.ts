@@ -9,6 +9,7 @@
 import path from 'node:path';
 import { diskDirectory, isDiskMounted, readDiskRecords } from '../../../base/files/disk-records.ts';
 import { syncDirectory } from '../../../base/files/durable.ts';
+import { namesIn } from '../../../base/files/optional-files.ts';
 import {
   existsSync,
   lstatSync,
@@ -20,7 +21,6 @@ import {
   unlinkSync,
 } from '../../../base/host/files.ts';
 import { ConfigError } from '../container/config-error.ts';
-import { namesIn } from '../logs/log-files.ts';
 import { removeLabel } from './volume-labels.ts';
 
 export type VolumeData =

@@ -7,6 +7,7 @@
  */
 import { createHash } from 'node:crypto';
 import path from 'node:path';
+import { readLinkOrNull } from '../../../base/files/optional-files.ts';
 import {
   chmodSync,
   existsSync,
@@ -14,7 +15,6 @@ import {
   mkdtempSync,
   readdirSync,
   readFileSync,
-  readlinkSync,
   renameSync,
   rmSync,
   symlinkSync,
@@ -40,7 +40,7 @@ export async function writeFiles(
   files: PlannedFiles,
   prepare: (newFiles: string) => Promise<void> = async () => {},
 ): Promise<void> {
-  const current = linkTarget(path.join(directory, dataLink));
+  const current = readLinkOrNull(path.join(directory, dataLink));
   if (current !== null && hasFiles(path.join(directory, current), files)) return;
   const next = mkdtempSync(`${directory}/${generationPrefix}`);
   chmodSync(next, 0o755);
@@ -66,7 +66,7 @@ export async function writeFiles(
 }
 
 export function hasWrittenFiles(directory: string): boolean {
-  return linkTarget(path.join(directory, dataLink)) !== null;
+  return readLinkOrNull(path.join(directory, dataLink)) !== null;
 }
 
 /** @param below the path of the directory below `top`; '.' for `top` itself */
@@ -85,14 +85,6 @@ function linkNames(directory: string, names: ReadonlySet<string>): void {
   const present = new Set(entries.map(({ name }) => name));
   for (const name of names)
     if (!present.has(name)) symlinkSync(`${dataLink}/${name}`, path.join(directory, name));
-}
-
-function linkTarget(file: string): string | null {
-  try {
-    return readlinkSync(file);
-  } catch {
-    return null;
-  }
 }
 
 function hasFiles(directory: string, files: PlannedFiles): boolean {

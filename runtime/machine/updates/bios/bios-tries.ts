@@ -3,7 +3,7 @@
  * tries of a trial in a file of one sector (updates/formats.md).
  */
 import path from 'node:path';
-import { readFileSync } from '../../../base/host/files.ts';
+import { readOrEmpty } from '../../../base/files/optional-files.ts';
 import type { Device, Slot } from '../device.ts';
 import { sectorBytes } from '../kernel-image.ts';
 import { encodeGrubEnvironment } from './grub-environment.ts';
@@ -27,18 +27,11 @@ export function readBiosStart(device: Device): string | null {
 export function readBiosTries(device: Device, slot: Slot): number {
   if (readBiosStart(device) === null) return 0;
   if (readOption(device, 'uncounted') === slot) return Infinity;
-  return Number(new RegExp(`^tries_${slot}=(\\d)$`, 'm').exec(readText(biosTriesFile(device)))?.[1] ?? 0);
+  // An unreadable file counts as empty, as it does for GRUB.
+  const text = readOrEmpty(biosTriesFile(device));
+  return Number(new RegExp(`^tries_${slot}=(\\d)$`, 'm').exec(text)?.[1] ?? 0);
 }
 
 function readOption({ paths }: Device, name: string): string | null {
-  return new RegExp(` trivet\\.${name}=(\\w+)`).exec(readText(paths.kernelCommandLine))?.[1] ?? null;
-}
-
-/** An unreadable file counts as empty, as it does for GRUB. */
-function readText(file: string): string {
-  try {
-    return readFileSync(file, 'latin1');
-  } catch {
-    return '';
-  }
+  return new RegExp(` trivet\\.${name}=(\\w+)`).exec(readOrEmpty(paths.kernelCommandLine))?.[1] ?? null;
 }

@@ -3,8 +3,9 @@
  * machine.
  */
 
-import { closeSync, existsSync, openSync, readFileSync, readSync, statfsSync } from 'node:fs';
+import { existsSync, readFileSync, readSync, statfsSync } from 'node:fs';
 import path from 'node:path';
+import { openScoped } from '../../../base/files/scoped-file.ts';
 import { type FatDamage, findDamage } from '../../../base/formats/fat/damage.ts';
 import { readBiosStart } from '../bios/bios-tries.ts';
 import { sizeOfFiles } from '../boot-partition.ts';
@@ -48,14 +49,10 @@ export function readBootContext(device: Device, loader: Loader): BootContext {
 
 /** Reads the partition itself, because Linux does not notice that two files share clusters. */
 export function readDamage(partition: string): readonly FatDamage[] | null {
-  const descriptor = openSync(partition, 'r');
-  try {
-    return findDamage((offset, length) => {
-      const bytes = Buffer.alloc(length);
-      if (readSync(descriptor, bytes, 0, length, offset) === length) return bytes;
-      throw new UpdateError('device', `${partition} is shorter than its file system.`);
-    });
-  } finally {
-    closeSync(descriptor);
-  }
+  using opened = openScoped(partition, 'r');
+  return findDamage((offset, length) => {
+    const bytes = Buffer.alloc(length);
+    if (readSync(opened.descriptor, bytes, 0, length, offset) === length) return bytes;
+    throw new UpdateError('device', `${partition} is shorter than its file system.`);
+  });
 }

@@ -23,6 +23,7 @@ import {
 } from 'node:fs';
 import path from 'node:path';
 import { syncDirectory } from '../../../base/files/durable.ts';
+import { openScoped } from '../../../base/files/scoped-file.ts';
 import { withWritableBootPartition } from '../boot-partition.ts';
 import type { Device } from '../device.ts';
 import { UpdateError } from '../update-error.ts';
@@ -75,16 +76,12 @@ export async function removeTemporaryFile(device: Device, file: string): Promise
 }
 
 function writeNewFile(file: string, content: Buffer): void {
-  const descriptor = openSync(file, 'wx');
-  try {
-    syncDirectory(path.dirname(file));
-    writeFileSync(descriptor, content);
-    // Flush the table of clusters before the file's entry, so that the entry never points to free clusters.
-    syncDirectory(path.dirname(file));
-    fsyncSync(descriptor);
-  } finally {
-    closeSync(descriptor);
-  }
+  using opened = openScoped(file, 'wx');
+  syncDirectory(path.dirname(file));
+  writeFileSync(opened.descriptor, content);
+  // Flush the table of clusters before the file's entry, so that the entry never points to free clusters.
+  syncDirectory(path.dirname(file));
+  fsyncSync(opened.descriptor);
 }
 
 /**
@@ -103,10 +100,6 @@ function keepingClusters(file: string, work: () => void): void {
 }
 
 function syncFile(file: string): void {
-  const descriptor = openSync(file, 'r');
-  try {
-    fsyncSync(descriptor);
-  } finally {
-    closeSync(descriptor);
-  }
+  using opened = openScoped(file, 'r');
+  fsyncSync(opened.descriptor);
 }

@@ -1,6 +1,7 @@
 /** The sector in which the initrd counts the starts of a slot (`image/builder/root/initrd/damaged-slot`). */
 
-import { closeSync, fsyncSync, openSync, writeSync } from 'node:fs';
+import { fsyncSync, writeSync } from 'node:fs';
+import { openScoped } from '../../../base/files/scoped-file.ts';
 import type { VeritySlot } from '../../../base/helper.ts';
 import { readingFile } from '../kernel-image.ts';
 import { sizeOfDevice } from '../slot-writer.ts';
@@ -23,11 +24,7 @@ export function readStarts({ hashes, rootHash }: VeritySlot): string | null {
 export function clearStarts(slot: VeritySlot): void {
   if ((readStarts(slot) ?? '0') === '0') return;
   const record = Buffer.concat([Buffer.from(`trivet-starts ${slot.rootHash} 0\n`)], recordBytes);
-  const file = openSync(slot.hashes, 'r+');
-  try {
-    writeSync(file, record, 0, recordBytes, sizeOfDevice(slot.hashes) - recordBytes);
-    fsyncSync(file);
-  } finally {
-    closeSync(file);
-  }
+  using opened = openScoped(slot.hashes, 'r+');
+  writeSync(opened.descriptor, record, 0, recordBytes, sizeOfDevice(slot.hashes) - recordBytes);
+  fsyncSync(opened.descriptor);
 }

@@ -4,6 +4,7 @@
  */
 import { createHash, createPublicKey, type KeyObject, sign, verify } from 'node:crypto';
 import * as z from 'zod';
+import { orNull } from '../../../base/or-null.ts';
 import { FleetError } from './fleet-error.ts';
 
 export const maxDocumentBytes = 4 * 1024 * 1024;
@@ -28,7 +29,7 @@ export type SignedDocument = z.infer<typeof signedDocumentSchema>;
  * @throws `FleetError`
  */
 export function parseSignedDocument(text: string, name: string): SignedDocument {
-  const document = signedDocumentSchema.safeParse(parseJson(text));
+  const document = signedDocumentSchema.safeParse(orNull(() => JSON.parse(text)));
   if (document.success) return document.data;
   const found = /^\s*</.test(text) ? 'a web page' : 'something else';
   throw new FleetError(
@@ -70,7 +71,7 @@ export function readContent<Schema extends z.ZodType>(
   schema: Schema,
   name: string,
 ): z.infer<Schema> {
-  const content = schema.safeParse(parseJson(signed));
+  const content = schema.safeParse(orNull(() => JSON.parse(signed)));
   if (content.success) return content.data;
   const issue = content.error.issues[0];
   throw new FleetError(
@@ -90,12 +91,4 @@ export function toPem(publicKey: string): string {
 
 function fingerprintOf(publicKey: string): string {
   return createHash('sha256').update(Buffer.from(publicKey, 'base64')).digest('hex');
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
-  }
 }

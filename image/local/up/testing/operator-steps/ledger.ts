@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { askAgent } from '../../../../../runtime/admin/client.ts';
+import { namesIn } from '../../../../../runtime/base/files/optional-files.ts';
 import { stateOf } from '../../../../../runtime/components/volumes/disks/plan-entry.ts';
 import { storedIdOf } from '../../../../../runtime/components/volumes/disks/stored-volumes.ts';
 import type { ApiObject } from '../../../../../runtime/kubernetes/api/objects/object-bytes.ts';
@@ -13,7 +14,6 @@ import {
   dataAnnotation,
   nodeOfVolume,
 } from '../../../../../runtime/kubernetes/controllers/volumes/local-state.ts';
-import { namesIn } from '../../../../../runtime/kubernetes/node/logs/log-files.ts';
 import { factsOf, readLabel } from '../../../../../runtime/kubernetes/node/volumes/volume-labels.ts';
 import { until } from '../../../../../runtime/testing/until.ts';
 import { socketOf } from '../local-nodes.ts';

@@ -3,6 +3,7 @@
  * domain such as `corp.local`. If they do not know the name, the devices on the site's networks are asked.
  */
 import type { MonotonicClock } from '../../../../base/clock.ts';
+import { within } from '../../../../base/within.ts';
 import { readMachineDns } from '../machine-dns.ts';
 import { codes, type Question, recordTypes, writeAddress, writeAnswer } from '../message.ts';
 import { ttlSeconds } from '../zone.ts';
@@ -30,13 +31,13 @@ export function answerDevices(
   const lookUp = async (name: string): Promise<readonly string[]> => {
     const lookup = devices.lookUp(name);
     const isSearched = searches().some((domain) => /^local\.?$/i.test(domain));
-    return (await (isSearched ? within(clock, searchPatienceMilliseconds, lookup) : lookup)) ?? [];
+    return (await (isSearched ? within(searchPatienceMilliseconds, lookup, clock) : lookup)) ?? [];
   };
   return async (question, askServers) => {
     const cached = devices.cached(question.name);
     if (cached !== null) return cached.length > 0 ? answerWith(question, cached) : askServers();
     const outside = askServers();
-    if (isKnown(await within(clock, serverPatienceMilliseconds, outside))) return outside;
+    if (isKnown(await within(serverPatienceMilliseconds, outside, clock))) return outside;
     const found = lookUp(question.name);
     const known = outside.then(async (answer) => (isKnown(answer) ? [] : found));
     const addresses = await Promise.race([known, found]);
@@ -58,11 +59,4 @@ function answerWith(question: Question, addresses: readonly string[]): Buffer {
     data: writeAddress(address),
   }));
   return writeAnswer(question, { code: codes.ok, records }, question.maxBytes);
-}
-
-/** Returns null if the work takes longer. */
-function within<Value>(clock: MonotonicClock, milliseconds: number, work: Promise<Value>) {
-  const late = Promise.withResolvers<null>();
-  const cancel = clock.after(milliseconds, () => late.resolve(null));
-  return Promise.race([work, late.promise]).finally(cancel);
 }

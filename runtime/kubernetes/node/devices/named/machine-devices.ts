@@ -1,13 +1,8 @@
 /** Lists the character devices of this machine, from /dev and /sys. It opens none of them. */
 import path from 'node:path';
-import {
-  globSync,
-  lstatSync,
-  readdirSync,
-  readFileSync,
-  realpathSync,
-  statSync,
-} from '../../../../base/host/files.ts';
+import { readOrEmpty } from '../../../../base/files/optional-files.ts';
+import { globSync, lstatSync, readdirSync, realpathSync, statSync } from '../../../../base/host/files.ts';
+import { orNull } from '../../../../base/or-null.ts';
 
 export interface DeviceFile {
   readonly path: string;
@@ -104,14 +99,10 @@ function rankOf(file: DeviceFile): number {
 }
 
 function attributeOf(directory: string, name: string): string {
-  return orNone(() => [readFileSync(path.join(directory, name), 'utf8').trim()])[0] ?? '';
+  return readOrEmpty(path.join(directory, name)).trim();
 }
 
 /** A device can disappear at any moment. */
 function orNone<Item>(read: () => readonly Item[]): readonly Item[] {
-  try {
-    return read();
-  } catch {
-    return [];
-  }
+  return orNull(read) ?? [];
 }
