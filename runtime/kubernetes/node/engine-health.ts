@@ -1,18 +1,16 @@
 /**
  * Notices a dead container engine. It is patient, because the pods of a Node that is not ready are evicted.
  */
-import type { Clock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { repeat } from '../../base/repeat.ts';
+import type { NodeContext } from './context.ts';
 import type { CriClient } from './engine/cri-client.ts';
 import { CriError } from './engine/cri-error.ts';
 
-export interface EngineHealthOptions {
+export interface EngineHealthOptions extends Pick<NodeContext, 'clock' | 'signal'> {
   readonly engine: Pick<CriClient, 'version'>;
   /** Called with the reason when the engine counts as dead, and with '' when it answers again. */
   readonly onChange: (problem: string) => void;
-  readonly clock: Clock;
-  readonly signal: AbortSignal;
 }
 
 const usualMilliseconds = 10_000;

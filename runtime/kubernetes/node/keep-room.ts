@@ -6,42 +6,29 @@ import type { PodParts } from './pod-parts.ts';
 import { removeFinishedContainers } from './pressure/finished-containers.ts';
 import { guardNode } from './pressure/guard-node.ts';
 import { readNodeState } from './pressure/node-state.ts';
-import type { UseReports } from './pressure/resource-use.ts';
-import type { RunPodsOptions } from './run-pods-options.ts';
 import { relieveDisks } from './volumes/empty-trash.ts';
 
-export interface KeptRoom {
-  readonly use: UseReports;
-  readonly diskWarnings: () => readonly string[];
-}
-
-export function keepRoom(options: RunPodsOptions, parts: PodParts): KeptRoom {
-  const { directories, clock, log, signal, readState = () => readNodeState(directories) } = options;
-  const { duties, ask, allPods, activePods, podEnds, meters } = parts;
-  const { engine } = duties;
-  const isWanted = (name: string): boolean => options.pulls?.site?.()?.isWanted(name) ?? false;
-  const collector = new ImageCollector({ ...duties, readState, isWanted });
+export function keepRoom(parts: PodParts) {
+  const { engine, directories, ask, log, readState = () => readNodeState(directories) } = parts;
+  const isWanted = (name: string): boolean => parts.pulls?.site?.()?.isWanted(name) ?? false;
+  const collector = new ImageCollector({ ...parts, readState, isWanted });
   void collector.run();
   let diskWarnings: readonly string[] = [];
-  const use = guardNode(parts.actor.ceilings, {
-    ...duties,
-    pods: activePods,
-    volumeReader: options.volumeReader ?? options.api,
-    directories,
-    ask,
+  const use = guardNode(parts.ceilings, {
+    ...parts,
+    volumeReader: parts.volumeReader ?? parts.api,
     readState,
-    podEnds,
-    onEviction: meters.evicted,
+    onEviction: parts.meters.evicted,
     tidyDisk: () =>
       Promise.resolve(directories.logs)
         .then(dropKept)
-        .finally(() => removeFinishedContainers(engine, allPods()))
+        .finally(() => removeFinishedContainers(engine, parts.allPods()))
         .finally(() => collector.collect())
         .finally(() => relieveDisks({ podsDirectory: directories.pods, ask, log })),
     onWarnings: (warnings) => {
       diskWarnings = warnings;
     },
   });
-  void rotateLogs({ engine, directory: directories.logs, limits: options.logLimits, clock, log, signal });
+  void rotateLogs({ ...parts, directory: directories.logs, limits: parts.logLimits });
   return { use, diskWarnings: () => diskWarnings };
 }

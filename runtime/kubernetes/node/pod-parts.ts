@@ -1,6 +1,7 @@
 /** Creates the parts that observe the node's pods and act on them, and connects them to each other. */
 import { availableParallelism } from 'node:os';
 import path from 'node:path';
+import { isDeleted } from '../api/objects/object-state.ts';
 import type { Pod } from '../api/schemas/generated/types/api-core-v1.ts';
 import { PodAdmission } from './admission/pod-admission.ts';
 import { eventTeller } from './events.ts';
@@ -13,7 +14,6 @@ import { isFullForPods } from './images/until-disk-full.ts';
 import { HeldPods } from './local-copy/held-pods.ts';
 import { pluginGate } from './network/plugin-gate.ts';
 import { isFinal } from './plan/phase.ts';
-import type { PodActorParts } from './pods/actor-parts.ts';
 import { ExitCodes } from './pods/exit-codes.ts';
 import { openPodEngine } from './pods/pod-engine.ts';
 import { StartProblems } from './pods/problems.ts';
@@ -43,146 +43,97 @@ const startsAtOnce = availableParallelism() > 2 ? 8 : 4;
 const stopsAtOnce = 12;
 
 export type PodParts = ReturnType<typeof openPodParts>;
-type SharedParts = ReturnType<typeof openSharedParts>;
+type Context = ReturnType<typeof openContext>;
 
 /** @param onChange puts a pod into the work queue */
 export function openPodParts(options: RunPodsOptions, onChange: (uid: string) => void) {
-  const { api, copy, clock, log, signal } = options;
-  const shared = openSharedParts(options, onChange, (...what) => actor.imageVolumes.provide(...what));
-  const observer = openObserver(options, shared);
-  const actor: PodActorParts = openActor(options, shared);
+  const context = openContext(options, onChange);
+  const { api, copy, directories, clock, log, engine, allPods, meters } = context;
+  const records = new PodRecords(clock.now, meters.podStarted);
+  const sources = new VolumeSources(context);
+  const tokens = new PodTokens(api, clock.now);
+  const slicesIn = (namespace: string) => options.endpointSlices.lister.inNamespace(namespace);
   // A pod of the copy has no resource version, so its status could overwrite a newer one.
-  const findPod = (uid: string) => (copy.state === 'confirmed' ? shared.findPod(uid) : null);
-  const { hostAddresses } = observer;
+  const findConfirmedPod = (uid: string) => (copy.state === 'confirmed' ? context.findPod(uid) : null);
   return {
-    ...shared,
-    observer,
-    actor,
+    ...context,
+    ...openStorage(context),
+    records,
+    sources,
+    tokens,
+    startSources: new StartSources({ ...context, tokens, sources }),
+    admission: new PodAdmission({ ...context, pods: allPods }),
+    startHooks: new StartHooks(context),
+    ends: new ContainerEnds({ ...context, drains: new Drains({ ...context, slicesIn }) }),
+    probes: new Probes({ ...context, onResult: (report) => records.countProbe(report) }),
+    exits: new ExitCodes(context),
+    runs: new RunRecords(directories),
+    problems: new StartProblems(clock.now),
+    /** Null without cgroups v2. */
+    ceilings: options.node().machine.hasUnifiedGroups ? new MemoryCeilings(context) : null,
+    pluginGate: openPluginGate(context),
+    shimGroups: new ShimGroups(engine, allPods),
+    stopLimit: new Semaphore(stopsAtOnce),
+    startLimit: new Semaphore(startsAtOnce),
     held: new HeldPods(copy, log, onChange),
-    statuses: new StatusWriter({ api, findPod, hostAddresses, clock, log, signal }),
-    notices: new PodNotices(shared.duties.tell),
+    statuses: new StatusWriter({ ...context, findPod: findConfirmedPod }),
+    notices: new PodNotices(context.tell),
   };
 }
 
-function openSharedParts(
-  options: RunPodsOptions,
-  onChange: (uid: string) => void,
-  provideImage: ImageVolumes['provide'],
-) {
-  const { nodeName, api, pods, copy, directories, clock, log, signal } = options;
+function openContext(options: RunPodsOptions, onChange: (uid: string) => void) {
+  const { api, pods, copy, node, clock, allowedSysctls = [] } = options;
   const meters = openWorkMeters(clock.now);
   const engine = meters.engine(options.engine);
-  const ask = meters.helper(options.ask);
-  const apiOrCopy = copy.withFallback(copy.recording(api));
-  const allocatable = () => options.node().allocatable;
+  const allocatable = () => node().allocatable;
   const sizes = new PodSizes({ pods: () => pods.lister.all(), allocatable, now: clock.now });
   const allPods = () => pods.lister.all().map((pod) => sizes.sized(pod));
-  const activePods = (): readonly Pod[] =>
-    allPods().filter(
-      ({ metadata, status }) => metadata?.deletionTimestamp === undefined && !isFinal(status?.phase),
-    );
-  const findPod = (uid: string): Pod | null =>
-    pods.lister.all().find(({ metadata }) => metadata.uid === uid) ?? null;
-  const tell = eventTeller({ client: api, nodeName, clock, log, signal });
-  const duties = { engine, clock, tell, log, onChange, signal };
-  const podEngine = openPodEngine(engine, clock.now);
-  const podEnds = new PodEnds(clock);
-  const isRunning = async (uid: string) =>
-    (await podEngine.observe(uid)).containers.some(({ state }) => state === 'running');
   return {
+    ...options,
+    allowedSysctls,
+    onChange,
     meters,
-    ask,
-    apiOrCopy,
+    engine,
     allocatable,
     sizes,
     allPods,
-    activePods,
-    findPod,
-    duties,
-    podEngine,
-    podEnds,
-    records: new PodRecords(clock.now, meters.podStarted),
-    startHooks: new StartHooks(duties),
-    exits: new ExitCodes(options),
-    sources: new VolumeSources({ ...duties, api }),
-    tokens: new PodTokens(api, clock.now),
-    volumes: new PodVolumes({
-      api: apiOrCopy,
-      ask,
-      tell,
-      directories,
-      allocatable,
-      drivers: options.volumeDrivers,
-      csi: options.csi,
-      neighbours: { findPod, isRunning },
-      podEnds,
-      provideImage,
-      timed: meters.mount,
-    }),
+    ask: meters.helper(options.ask),
+    apiOrCopy: copy.withFallback(copy.recording(api)),
+    pods: (): readonly Pod[] => allPods().filter((pod) => !isDeleted(pod) && !isFinal(pod.status?.phase)),
+    findPod: (uid: string): Pod | null =>
+      pods.lister.all().find(({ metadata }) => metadata.uid === uid) ?? null,
+    hostAddresses: () => node().hostAddresses,
+    tell: eventTeller({ ...options, client: api }),
+    podEngine: openPodEngine(engine, clock.now),
+    podEnds: new PodEnds(clock),
   };
 }
 
-function openObserver(options: RunPodsOptions, shared: SharedParts) {
-  const { api, nodeName, directories, clock, freezer, allowedSysctls = [] } = options;
-  const { duties, allPods, records } = shared;
-  return {
-    ...shared,
-    directories,
-    admission: new PodAdmission({ api, nodeName, pods: allPods, allowedSysctls, tell: duties.tell }),
-    runs: new RunRecords(directories),
-    namedDevices: options.namedDevices,
-    probes: new Probes({ ...duties, freezer, onResult: (report) => records.countProbe(report) }),
-    problems: new StartProblems(clock.now),
-    hostAddresses: () => options.node().hostAddresses,
-  };
-}
-
-function openActor(options: RunPodsOptions, shared: SharedParts): PodActorParts {
-  const { api, copy, services, directories, node, clock, log } = options;
-  const { duties, apiOrCopy, activePods, ask, tokens, sources } = shared;
-  const { engine, tell } = duties;
-  const slicesIn = (namespace: string) => options.endpointSlices.lister.inNamespace(namespace);
+function openStorage(context: Context) {
+  const { apiOrCopy: api, directories, findPod, podEngine } = context;
   const images = new Images({
+    ...context,
+    api,
     isDiskFull: () => isFullForPods(directories.logs),
-    engine,
-    onPulled: async () => await options.guard?.recordImages(),
+    onPulled: async () => await context.guard?.recordImages(),
     lastImages: new LastImages(path.join(path.dirname(directories.pods), 'last-images.json')),
-    api: apiOrCopy,
-    tell,
-    clock,
-    pulls: options.pulls,
   });
-  return {
-    ...shared,
-    engine,
-    engineSocket: options.engineSocket,
-    tell,
-    directories,
-    node,
-    images,
-    api: apiOrCopy,
-    pods: activePods,
-    services: () => services.lister.all(),
-    ceilings: node().machine.hasUnifiedGroups
-      ? new MemoryCeilings({ ...duties, pods: activePods, ask })
-      : null,
-    imageVolumes: new ImageVolumes({ engine, socket: options.engineSocket, images }),
-    startSources: new StartSources({ api, copy, tokens, sources, clock, log }),
-    ends: new ContainerEnds({ ...duties, drains: new Drains({ ...duties, slicesIn }) }),
-    pluginGate:
-      options.networkDirectory === undefined
-        ? undefined
-        : pluginGate({
-            directory: options.networkDirectory,
-            pods: activePods,
-            containersOf: async (uid) => (await shared.podEngine.observe(uid)).containers,
-            hasApi: () => copy.state === 'confirmed',
-            clock,
-          }),
-    policyGate: options.policyGate,
-    grantDevices: options.grantDevices,
-    shims: new ShimGroups(engine, shared.allPods),
-    stopLimit: new Semaphore(stopsAtOnce),
-    startLimit: new Semaphore(startsAtOnce),
-  };
+  const imageVolumes = new ImageVolumes({ ...context, images });
+  const isRunning = async (uid: string) =>
+    (await podEngine.observe(uid)).containers.some(({ state }) => state === 'running');
+  const volumes = new PodVolumes({
+    ...context,
+    api,
+    drivers: context.volumeDrivers,
+    neighbours: { findPod, isRunning },
+    provideImage: (...what) => imageVolumes.provide(...what),
+    timed: context.meters.mount,
+  });
+  return { images, imageVolumes, volumes };
+}
+
+function openPluginGate({ networkDirectory: directory, pods, podEngine, copy, clock }: Context) {
+  if (directory === undefined) return undefined;
+  const containersOf = async (uid: string) => (await podEngine.observe(uid)).containers;
+  return pluginGate({ directory, pods, containersOf, hasApi: () => copy.state === 'confirmed', clock });
 }

@@ -54,30 +54,19 @@ export function podsOfNode(informers: Informers, nodeName: string): Informer<Pod
 }
 
 export function runPods(options: RunPodsOptions): RunningPods {
-  const { directories, clock, log, signal, csi } = options;
+  const { directories, clock, log, csi } = options;
   makeLogDirectory(directories.logs, log);
   const onChange = (uid: string): void => queue.add(uid);
   const parts = openPodParts(options, onChange);
-  const { duties, meters, podEngine, tokens, ask } = parts;
-  const { engine } = duties;
-  const stuck = new StuckPods(duties.tell, clock.now);
-  const { ends } = parts.actor;
-  const planned = new PlannedStop({
-    engine,
-    directories,
-    ends,
-    pods: parts.allPods,
-    onResume: onChange,
-    clock,
-    log,
-    signal,
-  });
+  const { meters, podEngine } = parts;
+  const stuck = new StuckPods(parts.tell, clock.now);
+  const planned = new PlannedStop({ ...parts, pods: parts.allPods, onResume: onChange });
   const queue = openPodQueue(options, parts, stuck, planned);
-  void expireTokens({ ...duties, tokens, keyIds: options.tokenKeyIds });
+  void expireTokens({ ...parts, keyIds: options.tokenKeyIds });
   const all = () => meters.relist(podEngine.all());
-  void followEngine({ engine, podEngine: { ...podEngine, all }, clock, signal }, onChange);
-  const { use, diskWarnings } = keepRoom(options, parts);
-  const unkeptData = watchUnkeptData({ pods: parts.activePods, directories, ask, clock, signal });
+  void followEngine({ ...parts, podEngine: { ...podEngine, all } });
+  const { use, diskWarnings } = keepRoom(parts);
+  const unkeptData = watchUnkeptData(parts);
   return {
     problems: () => [
       ...diskWarnings().map((text) => problemOf('DiskFull', thisNode, text)),
@@ -88,29 +77,19 @@ export function runPods(options: RunPodsOptions): RunningPods {
     ],
     use,
     planned,
-    stats: {
-      records: parts.records,
-      workMetrics: meters.metrics,
-      volumesOf: (pod) => parts.volumes.of(pod),
-      allocatable: parts.allocatable,
-      engine,
-      directories,
-      ask,
-    },
-    stopAll: (limitMilliseconds) =>
-      stopPods({ engine, pods: parts.allPods(), directories, clock, log, limitMilliseconds, csi }),
+    stats: { ...parts, workMetrics: meters.metrics, volumesOf: (pod) => parts.volumes.of(pod) },
+    stopAll: (limitMilliseconds) => stopPods({ ...parts, pods: parts.allPods(), limitMilliseconds }),
   };
 }
 
 /** The queue gets each pod that changes in the API, and each pod that has left files on the node. */
 function openPodQueue(options: RunPodsOptions, parts: PodParts, stuck: StuckPods, planned: PlannedStop) {
   const { pods, services, directories, clock, log, signal } = options;
-  const { findPod, meters } = parts;
-  const { ends, images } = parts.actor;
+  const { findPod, meters, ends, images } = parts;
   const ready = Promise.all([pods.synced, services.synced]);
   const pace = pacer();
   const work = (uid: string): Promise<void> =>
-    ready.then(() => syncPod({ options, parts, queue, pace, planned }, uid));
+    ready.then(() => syncPod({ parts, queue, pace, planned }, uid));
   const queue = openWorkQueue({
     clock,
     workers,
@@ -137,13 +116,10 @@ function openPodQueue(options: RunPodsOptions, parts: PodParts, stuck: StuckPods
     for (const { metadata, spec } of pods.lister.all()) {
       if (devicesOfPod(spec).length === 0) continue;
       // A container that waits for its device need not wait for the end of its back-off.
-      parts.observer.problems.forget(metadata.uid ?? '');
+      parts.problems.forget(metadata.uid ?? '');
       queue.add(metadata.uid ?? '');
     }
   });
-  const queueAll = (): void => {
-    for (const uid of [...podsWithFiles(directories), ...(options.csi?.pods() ?? [])]) queue.add(uid);
-  };
-  queueAll();
+  for (const uid of [...podsWithFiles(directories), ...(options.csi?.pods() ?? [])]) queue.add(uid);
   return queue;
 }

@@ -7,11 +7,9 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { backoff } from '../../base/backoff.ts';
 import { readBootId } from '../../base/boot-id.ts';
-import type { Clock } from '../../base/clock.ts';
 import { pause } from '../../base/clock.ts';
 import { addressIn, ipv6Ranges, serviceNumbers } from '../../base/cluster-network.ts';
 import { askHelper } from '../../base/helper.ts';
-import type { Log } from '../../base/logging/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { problemOf, thisNode } from '../../base/problems/problem.ts';
@@ -50,6 +48,7 @@ import { hasPodNetwork, preparePodNetwork } from './network/pod-network.ts';
 import { policyGate } from './network/policy-gate.ts';
 import { nodeClients } from './node-clients.ts';
 import { isShuttingDown } from './pods/is-shutting-down.ts';
+import type { PodDirectories } from './pods/paths.ts';
 import { PodFreezer } from './pods/pod-freezer.ts';
 import { readKernelFile } from './pressure/kernel-files.ts';
 import { EngineGuard } from './repair/engine-guard.ts';
@@ -75,7 +74,8 @@ export interface NodePaths {
   readonly kubelet: string;
 }
 
-export interface NodeOptions {
+export interface NodeOptions
+  extends Pick<NetworkOptions, 'blocked' | 'floating' | 'proxyHealthAddress' | 'clock' | 'log'> {
   readonly server: Pick<ApiServer, 'handleAs'>;
   readonly serving: QuorumSource;
   readonly localCopy: Pick<KeepCopyOptions, 'files' | 'isWanted'>;
@@ -93,17 +93,12 @@ export interface NodeOptions {
   /** The setting in force. */
   readonly registries: () => readonly Registry[];
   readonly timeZone?: () => string | undefined;
-  readonly blocked: NetworkOptions['blocked'];
-  readonly floating?: NetworkOptions['floating'];
-  readonly proxyHealthAddress?: string;
   readonly managementPorts: readonly number[];
   /** The sysctls that pods may set besides the safe ones. */
   readonly allowedSysctls: readonly string[];
   /** The IDs of the keys whose service account tokens the API accepts. */
   readonly tokenKeyIds: () => readonly string[];
   readonly machine: Machine;
-  readonly clock: Clock;
-  readonly log: Log;
 }
 
 export interface NodeRanges {
@@ -273,9 +268,9 @@ export function startNode(options: NodeOptions): RunningNode {
       state.site = source;
     },
     secureImages: () => state.guard.secureImages(),
-    localPods: () => ({
+    localPods: (): LocalPods => ({
       engine,
-      directories: { pods: paths.pods, logs: paths.logs, kubelet: paths.kubelet },
+      directories: directoriesOf(paths),
       nowMilliseconds: clock.wallNow,
     }),
     stopPods: async (holdMilliseconds) => await pods?.planned.stop(holdMilliseconds),
@@ -299,6 +294,10 @@ export function startNode(options: NodeOptions): RunningNode {
   };
 }
 
+function directoriesOf({ pods, logs, kubelet }: NodePaths): PodDirectories {
+  return { pods, logs, kubelet };
+}
+
 function timeZoneProblems(zone: string | undefined): readonly Problem[] {
   if (zone === undefined || zoneFileOf(zone) !== null) return [];
   const text = `node.timeZone has no effect, because this machine lacks /usr/share/zoneinfo/${zone}. Use the zone’s current name, or install the package tzdata.`;
@@ -320,24 +319,17 @@ async function start(
   const { runtimeName, runtimeVersion } = await engine.version({});
   makeKubeletDirectories(paths.kubelet);
   state.connected ??= await connect(options, engine, state, signal);
-  const { own, api, volumes, master, ask, objects, network, policies, named, dnsAddress } = state.connected;
+  const { own, context, objects, network, policies, named, dnsAddress } = state.connected;
   await network.blocking.written;
-  keepLocalVolumes({ volumes, api, nodeName: own.name, podsDirectory: paths.pods, ask, clock, log, signal });
-  const directories = { pods: paths.pods, logs: paths.logs, kubelet: paths.kubelet };
+  keepLocalVolumes({ ...context, podsDirectory: paths.pods });
   const csi = new CsiGate({
-    nodeName: own.name,
-    api,
-    master,
-    directories,
-    ask,
-    clock,
-    log,
-    signal,
+    ...context,
     follow: objects.forNetwork.follow,
     recordDirectory: path.join(path.dirname(paths.pods), 'csi'),
     markDirectory: path.join(path.dirname(paths.network), 'csi-mounted'),
   });
   state.devices = new NodeDevices({
+    ...context,
     registerDriver: async (...plugin) => await (await csi.open()).register(...plugin),
     kubeletDirectory: paths.kubelet,
     checkpointFile: path.join(path.dirname(paths.pods), 'devices.json'),
@@ -345,25 +337,20 @@ async function start(
     pods: () => objects.forPods.pods.lister.all(),
     onChange: options.onChange,
     named,
-    log,
-    signal,
   });
   state.devices.listen();
-  state.guard.reports.publishTo(api, own.name, signal);
+  state.guard.reports.publishTo(context.api, own.name, signal);
   let observed = { node: own, atMilliseconds: Number.NEGATIVE_INFINITY };
   const pods = runPods({
+    ...context,
+    ...objects.forPods,
     guard: state.guard,
     freezer: state.freezer,
-    nodeName: own.name,
-    api,
-    ...objects.forPods,
-    volumeReader: volumes,
+    volumeReader: context.volumes,
     volumeDrivers: state.volumeDrivers,
     engineSocket: paths.engine,
     shims: { state: path.dirname(paths.engine), root: '/' },
     engine,
-    ask,
-    directories,
     csi,
     networkDirectory: paths.network,
     policyGate: policyGate(policies, state.connected.internalPods),
@@ -375,7 +362,7 @@ async function start(
       socket: paths.engine,
       directory: paths.registries,
       registries,
-      logins: master,
+      logins: context.master,
       site: () => state.site,
     },
     node: () => {
@@ -384,9 +371,6 @@ async function start(
       const { addresses, allocatable } = observed.node;
       return { hostAddresses: addresses, allocatable, machine, dnsAddress, timeZone: options.timeZone?.() };
     },
-    clock,
-    log,
-    signal,
   });
   state.version = `${runtimeName}://${runtimeVersion.replace(/^v/, '')}`;
   state.problem = '';
@@ -409,94 +393,60 @@ async function connect(
   if (podRange === null || services === null)
     throw new Error(problem || 'the cluster has not chosen the addresses of its pods yet');
   const { copy, quorum } = state;
-  const { api, reader, volumes, master } = nodeClients(server, own.name, quorum);
+  const clients = nodeClients(server, own.name, quorum);
   const ask = (request: Parameters<typeof askHelper>[0]) => askHelper(request, paths.helper);
-  const podRanges = await preparePodNetwork(copy.withFallback(api), own.name, paths.network, ask);
+  const podRanges = await preparePodNetwork(copy.withFallback(clients.api), own.name, paths.network, ask);
+  const directories = directoriesOf(paths);
+  const context = { ...clients, nodeName: own.name, directories, ask, copy, quorum, clock, log, signal };
   const objects = followObjects({
-    nodeName: own.name,
-    clients: { api, reader, master },
-    copy,
-    quorum,
+    ...context,
     addressDirectory: path.join(path.dirname(paths.network), 'addresses'),
     hostAddresses: () => (observe() ?? own).addresses,
-    clock,
-    log,
-    signal,
   });
   const internalPods = new InternalPods(objects.forNetwork.follow, signal);
+  const serviceRanges = [services, ipv6Ranges.services];
   const network = runNetwork({
-    nodeName: own.name,
+    ...options,
+    ...context,
     podRanges,
-    serviceRanges: [services, ipv6Ranges.services],
+    serviceRanges,
     sharesServiceRange: () => ranges().isShared,
     ...objects.forNetwork,
-    api,
     members,
-    ask,
-    blocked: options.blocked,
-    floating: options.floating,
-    proxyHealthAddress: options.proxyHealthAddress,
-    managementPorts: options.managementPorts,
     dataDirectory: path.dirname(paths.pods),
     dns: {
       sockets: inheritedSockets(process.env, process.pid),
       isInternal: internalPods.has,
       namespaceOf: internalPods.namespaceOf,
     },
-    clock,
-    log,
-    signal,
   });
-  const shared = {
+  const shared = { ...context, ...network.shared, ...objects.forNetwork, podRanges };
+  const listSandboxes = sandboxLister(engine);
+  const policies = new Policies({ ...shared, serviceRanges, api: clients.master, listSandboxes });
+  state.network.resolve({
     ...network.shared,
     ...objects.forNetwork,
     nodeName: own.name,
     podRanges,
     ask,
     quorum,
-  };
-  const listSandboxes = sandboxLister(engine);
-  const policies = new Policies({
-    ...shared,
-    serviceRanges: [services, ipv6Ranges.services],
-    api: master,
-    listSandboxes,
-    clock,
-    log,
-    signal,
   });
-  state.network.resolve(shared);
   const dnsAddress = addressIn(services, serviceNumbers.dns);
   const repair = (): void => {
     network.repairTunnel();
     options.onBlocked?.();
   };
-  const probes = probePaths({ ...shared, members, dnsAddress, repair, clock, log, signal });
+  const probes = probePaths({ ...shared, members, dnsAddress, repair });
   const selection = { fieldSelector: `metadata.namespace=${deviceNamespace}`, labelSelector: deviceLabel };
   const named = new NamedDevices({
+    ...context,
     definitions: objects.forNetwork.follow('devices', resources.configMaps, selection, signal),
     machine: machineDevices(),
     specFile: path.join(path.dirname(paths.network), 'cdi/devices.json'),
     engineVersion: () => state.version,
-    clock,
-    log,
-    signal,
   });
   named.listen(options.onChange);
-  return {
-    own,
-    api,
-    volumes,
-    master,
-    ask,
-    objects,
-    network,
-    policies,
-    internalPods,
-    probes,
-    named,
-    dnsAddress,
-  };
+  return { own, context, objects, network, policies, internalPods, probes, named, dnsAddress };
 }
 
 /** A node without a replica learns its own name and addresses only from the leader. */

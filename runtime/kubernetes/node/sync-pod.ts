@@ -8,10 +8,8 @@ import { observePod } from './pods/observe-pod.ts';
 import type { pacer } from './pods/pace.ts';
 import type { PlannedStop } from './pods/planned-stop.ts';
 import { removeLeftovers } from './pods/remove-leftovers.ts';
-import type { RunPodsOptions } from './run-pods-options.ts';
 
 export interface SyncContext {
-  readonly options: RunPodsOptions;
   readonly parts: PodParts;
   readonly queue: Pick<ReturnType<typeof openWorkQueue>, 'add' | 'addAfter'>;
   /** Lets other work of the thread run between two rounds. */
@@ -19,21 +17,17 @@ export interface SyncContext {
   readonly planned: Pick<PlannedStop, 'isHolding'>;
 }
 
-export async function syncPod(
-  { options, parts, queue, pace, planned }: SyncContext,
-  uid: string,
-): Promise<void> {
-  const { copy, directories, log, signal } = options;
-  const { observer, actor, held } = parts;
+export async function syncPod({ parts, queue, pace, planned }: SyncContext, uid: string): Promise<void> {
+  const { copy, directories, log, signal, held } = parts;
   while (!signal.aborted) {
-    await options.guard?.usable();
+    await parts.guard?.usable();
     await pace();
     if (parts.findPod(uid) === null && held.holdsUnknown(uid)) return;
     const { state } = copy;
-    const seen = await observePod(observer, uid);
+    const seen = await observePod(parts, uid);
     if (seen === null) return await forgetPod(parts, uid);
     parts.records.put(seen);
-    options.onObserved?.(seen);
+    parts.onObserved?.(seen);
     // The API may have answered during the observation, and may no longer have this pod.
     if (copy.state !== state) continue;
     if (held.holds(seen)) return;
@@ -44,7 +38,7 @@ export async function syncPod(
     if (planned.isHolding && actions.some(({ kind }) => kind === 'startSandbox' || kind === 'startContainer'))
       return;
     if (againInMilliseconds !== null) queue.addAfter(uid, againInMilliseconds);
-    if (!(await actOnPlan(actor, observer.problems, seen, actions))) return queue.add(uid);
+    if (!(await actOnPlan(parts, seen, actions))) return queue.add(uid);
     // Stop if only `endContainer` and `removeObject` were left. Containers end in the background, and then
     // `onChange` puts the pod into the queue again. After `removeObject` has deleted the pod in the API,
     // nothing is left to do, even if a finalizer keeps the pod.
@@ -53,23 +47,22 @@ export async function syncPod(
 }
 
 async function forgetPod(parts: PodParts, uid: string): Promise<void> {
-  const { observer, actor } = parts;
   const memories = [
-    observer.problems,
-    actor.ends,
+    parts.problems,
+    parts.ends,
     parts.sources,
     parts.tokens,
-    actor.startSources,
+    parts.startSources,
     parts.podEnds,
-    observer.admission,
+    parts.admission,
     parts.sizes,
     parts.volumes,
     parts.notices,
     parts.records,
-    actor.shims,
-    observer.runs,
+    parts.shimGroups,
+    parts.runs,
   ];
   for (const memory of memories) memory.forget(uid);
   await parts.volumes.release(uid);
-  await removeLeftovers(actor.directories, uid, parts.ask);
+  await removeLeftovers(parts.directories, uid, parts.ask);
 }

@@ -3,22 +3,18 @@
  * after a restart: changed labels or larger reserves must not end pods that have run here.
  */
 import type { Node, Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
-import type { ApiClient } from '../../client/api-client.ts';
 import { resources } from '../../client/object-ref.ts';
-import type { TellEvent } from '../events.ts';
+import type { NodeContext } from '../context.ts';
 import type { PodEnd } from '../plan/observed.ts';
 import { isFinal } from '../plan/phase.ts';
 import { isOutage } from '../status/status-writer.ts';
 import { findMisfit } from './fit-pod.ts';
 import { refusal, refusePod } from './refuse-pod.ts';
 
-export interface PodAdmissionOptions {
-  readonly api: ApiClient;
-  readonly nodeName: string;
+export interface PodAdmissionOptions extends Pick<NodeContext, 'api' | 'nodeName' | 'tell'> {
   /** All pods that are assigned to this node. */
   readonly pods: () => readonly Pod[];
   readonly allowedSysctls: readonly string[];
-  readonly tell: TellEvent;
 }
 
 export class PodAdmission {

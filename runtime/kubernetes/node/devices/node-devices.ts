@@ -6,13 +6,13 @@
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { writeFileDurably } from '../../../base/files/durable.ts';
-import type { Log } from '../../../base/logging/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { deviceResourcePrefix } from '../../../config/devices-schema.ts';
 import { devicesOfContainer } from '../../api/named-devices.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { CountedResources } from '../../controllers/nodes/node-object.ts';
 import { milliOf } from '../container/resources.ts';
+import type { NodeContext } from '../context.ts';
 import { isFinal } from '../plan/phase.ts';
 import { Semaphore } from '../pods/semaphore.ts';
 import { StartError } from '../pods/start-error.ts';
@@ -24,7 +24,7 @@ import { type DeviceRequest, pickDevices, planDevices } from './plan-devices.ts'
 import { type Registration, serveRegistration } from './registration-server.ts';
 import { type RegisterPlugin, watchRegistry } from './watch-registry.ts';
 
-export interface NodeDevicesOptions {
+export interface NodeDevicesOptions extends Pick<NodeContext, 'log' | 'signal'> {
   readonly kubeletDirectory: string;
   readonly checkpointFile: string;
   readonly bootId: string;
@@ -35,8 +35,6 @@ export interface NodeDevicesOptions {
   /** CSI drivers register in the same directory. */
   readonly registerDriver?: RegisterPlugin;
   readonly named?: NamedDevices;
-  readonly log: Log;
-  readonly signal: AbortSignal;
 }
 
 export class NodeDevices {

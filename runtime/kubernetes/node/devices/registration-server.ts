@@ -4,8 +4,8 @@ import net from 'node:net';
 import path from 'node:path';
 import { duplexPair, pipeline } from 'node:stream';
 import type * as grpc from '@grpc/grpc-js';
-import type { Log } from '../../../base/logging/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
+import type { NodeContext } from '../context.ts';
 import { withFixedHeaders } from './fixed-headers.ts';
 import { methods, type PluginMessage } from './plugin-api.ts';
 
@@ -16,12 +16,10 @@ export interface Registration {
   readonly versions: readonly string[];
 }
 
-export interface RegistrationOptions {
+export interface RegistrationOptions extends Pick<NodeContext, 'log' | 'signal'> {
   readonly directory: string;
   /** Rejects with a message for the plugin. */
   readonly register: (registration: Registration) => Promise<void>;
-  readonly log: Log;
-  readonly signal: AbortSignal;
 }
 
 const headers = {

@@ -5,12 +5,12 @@
 import { hash } from 'node:crypto';
 import path from 'node:path';
 import { snapshotter, withClient } from '../engine/containerd-api.ts';
-import type { PodActorParts } from '../pods/actor-parts.ts';
+import type { PodParts } from '../pod-parts.ts';
 import type { PodPaths } from '../pods/paths.ts';
 
 /** Call this between the creation of a container and its start. A layer fits only its own image. */
 export async function keepLayer(
-  { engineSocket, ask }: Pick<PodActorParts, 'engineSocket' | 'ask'>,
+  { engineSocket, ask }: Pick<PodParts, 'engineSocket' | 'ask'>,
   { layers }: PodPaths,
   { containerId, name, imageId }: Readonly<Record<'containerId' | 'name' | 'imageId', string>>,
 ): Promise<void> {

@@ -1,5 +1,5 @@
 /** Gives a pod Docker's resolver, whose address the settings of nginx and other proxies name. */
-import type { PodActorParts } from '../pods/actor-parts.ts';
+import type { PodParts } from '../pod-parts.ts';
 
 /** Without it, the kernel would not send a question from 127.0.0.1 to the node. */
 export const resolverSysctls = { 'net.ipv4.conf.eth0.route_localnet': '1' };
@@ -13,7 +13,7 @@ interface SandboxInfo {
 
 /** Writes rules in the pod's own network. To the node, their questions look like any others. */
 export async function addResolver(
-  { engine, ask, node }: Pick<PodActorParts, 'engine' | 'ask' | 'node'>,
+  { engine, ask, node }: Pick<PodParts, 'engine' | 'ask' | 'node'>,
   podSandboxId: string,
 ): Promise<void> {
   const { info } = await engine.podSandboxStatus({ podSandboxId, verbose: true });

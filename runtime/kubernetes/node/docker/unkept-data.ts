@@ -1,18 +1,12 @@
 /** Finds services that keep data outside of their volumes, where the next version would not find it. */
 import { existsSync } from 'node:fs';
 import { type Clock, pause } from '../../../base/clock.ts';
-import type { AskHelper } from '../../../base/helper.ts';
 import { type Problem, problemOf } from '../../../base/problems/problem.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
-import { type PodDirectories, podPathsOf } from '../pods/paths.ts';
+import type { NodeContext } from '../context.ts';
+import { podPathsOf } from '../pods/paths.ts';
 
-export interface UnkeptDataOptions {
-  readonly pods: () => readonly Pod[];
-  readonly directories: PodDirectories;
-  readonly ask: AskHelper;
-  readonly clock: Clock;
-  readonly signal: AbortSignal;
-}
+export type UnkeptDataOptions = Pick<NodeContext, 'pods' | 'directories' | 'ask' | 'clock' | 'signal'>;
 
 const periodSeconds = 300;
 /** Entry scripts write settings for this long, and write them again in each new container. */

@@ -4,15 +4,14 @@
  * fail.
  */
 
-import { type Clock, pause } from '../../../base/clock.ts';
+import { pause } from '../../../base/clock.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { Endpoint, EndpointSlice } from '../../api/schemas/generated/types/api-discovery-v1.ts';
+import type { NodeContext } from '../context.ts';
 
-export interface DrainsOptions {
+export interface DrainsOptions extends Pick<NodeContext, 'clock' | 'signal'> {
   /** The EndpointSlices of a namespace. */
   readonly slicesIn: (namespace: string) => readonly EndpointSlice[];
-  readonly clock: Clock;
-  readonly signal: AbortSignal;
 }
 
 /** After the endpoint has changed, even slow nodes update their Service rules within this time. */

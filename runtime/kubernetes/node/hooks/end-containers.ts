@@ -7,28 +7,20 @@
  * still shorten the period.
  */
 
-import { type Clock, pause } from '../../../base/clock.ts';
-import type { Log } from '../../../base/logging/log.ts';
+import { pause } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { Container, Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
-import type { CriClient } from '../engine/cri-client.ts';
+import type { NodeContext } from '../context.ts';
 import { CriError } from '../engine/cri-error.ts';
-import type { TellEvent } from '../events.ts';
 import { endRank } from '../plan/plan-end.ts';
 import { Deadline } from './deadline.ts';
 import type { Drains } from './drains.ts';
 import { runHook } from './run-hook.ts';
 
-export interface ContainerEndsOptions {
-  readonly engine: CriClient;
+export interface ContainerEndsOptions
+  extends Pick<NodeContext, 'engine' | 'clock' | 'tell' | 'log' | 'onChange' | 'signal'> {
   /** Default: containers end without waiting for Services. */
   readonly drains?: Pick<Drains, 'wait' | 'forget'>;
-  readonly clock: Clock;
-  readonly tell: TellEvent;
-  readonly log: Log;
-  /** Called with the pod's UID when one of its containers has ended. */
-  readonly onChange: (uid: string) => void;
-  readonly signal: AbortSignal;
 }
 
 export interface EndRequest {

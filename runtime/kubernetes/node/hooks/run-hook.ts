@@ -1,16 +1,13 @@
 /** Runs a lifecycle hook of a container: a command, an HTTP request or a pause. (pkg/kubelet/lifecycle) */
 
-import { type Clock, pause } from '../../../base/clock.ts';
+import { pause } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { LifecycleHandler } from '../../api/schemas/generated/types/api-core-v1.ts';
-import type { CriClient } from '../engine/cri-client.ts';
+import type { NodeContext } from '../context.ts';
 import { getHttp } from '../probes/get-http.ts';
 import type { Probed } from '../probes/probed.ts';
 
-export interface HookParts {
-  readonly engine: CriClient;
-  readonly clock: Clock;
-}
+export type HookParts = Pick<NodeContext, 'engine' | 'clock'>;
 
 /** The time limit of an HTTP hook. Hooks that run a command have no limit. */
 const requestMilliseconds = 60_000;

@@ -7,16 +7,12 @@
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
-import type { TellEvent } from '../events.ts';
+import type { NodeContext } from '../context.ts';
 import type { ObservedContainer, StartHookState } from '../plan/observed.ts';
 import type { Probed } from '../probes/probed.ts';
 import { type HookParts, runHook } from './run-hook.ts';
 
-export interface StartHooksOptions extends HookParts {
-  readonly tell: TellEvent;
-  /** Called with the pod's UID when a hook has ended. */
-  readonly onChange: (uid: string) => void;
-}
+export interface StartHooksOptions extends HookParts, Pick<NodeContext, 'tell' | 'onChange'> {}
 
 interface StartHook {
   readonly uid: string;

@@ -1,21 +1,15 @@
 /** When the disk is nearly full, removes images that no container uses. */
 
-import type { Clock } from '../../../base/clock.ts';
-import type { Log } from '../../../base/logging/log.ts';
 import { repeat } from '../../../base/repeat.ts';
-import type { CriClient } from '../engine/cri-client.ts';
+import type { NodeContext } from '../context.ts';
 import type { MachineState } from '../pressure/machine-state.ts';
 import { chooseUnused } from './choose-unused.ts';
 import { plentifulDiskBytes } from './plentiful-disk.ts';
 
-export interface ImageCollectorOptions {
-  readonly engine: CriClient;
+export interface ImageCollectorOptions extends Pick<NodeContext, 'engine' | 'clock' | 'log' | 'signal'> {
   readonly readState: () => MachineState;
   /** Whether a workload or a rollback needs an image. Default: none does. */
   readonly isWanted?: (name: string) => boolean;
-  readonly clock: Clock;
-  readonly log: Log;
-  readonly signal: AbortSignal;
 }
 
 const intervalMilliseconds = 300_000;

@@ -3,15 +3,14 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import type { Clock } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { Registry } from '../../../config/registries-schema.ts';
 import type { Container, Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../client/api-client.ts';
-import type { CriClient } from '../engine/cri-client.ts';
+import type { NodeContext } from '../context.ts';
 import type { CriMessage } from '../engine/cri-messages.ts';
 import { measurePull, type PullProgress } from '../engine/pull-progress.ts';
-import type { PodEvent, TellEvent } from '../events.ts';
+import type { PodEvent } from '../events.ts';
 import { StartError } from '../pods/start-error.ts';
 import { parseImageName } from '../registries/endpoints.ts';
 import { writeHostsFiles } from '../registries/hosts-files.ts';
@@ -27,11 +26,7 @@ import { isSilent, patienceSeconds, watchPull } from './watch-pull.ts';
 
 export type Image = CriMessage<'Image'>;
 
-export interface ImagesOptions {
-  readonly engine: CriClient;
-  readonly api: ApiClient;
-  readonly tell: TellEvent;
-  readonly clock: Clock;
+export interface ImagesOptions extends Pick<NodeContext, 'engine' | 'api' | 'tell' | 'clock'> {
   /** Default: no settings for registries, and no reports of progress. */
   readonly pulls?: PullSupport | undefined;
   /** Default: only a container's own earlier run counts. */

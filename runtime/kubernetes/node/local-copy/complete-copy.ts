@@ -3,8 +3,6 @@
  * RuntimeClasses of pods that already run.
  */
 
-import type { Clock } from '../../../base/clock.ts';
-import type { Log } from '../../../base/logging/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import type { Informer } from '../../client/machinery/informer.ts';
@@ -12,17 +10,15 @@ import { controllerOf } from '../../client/machinery/ownership.ts';
 import { openWorkQueue } from '../../client/machinery/work-queue.ts';
 import { resources } from '../../client/object-ref.ts';
 import { isSingleWriter } from '../../controllers/writers/one-writer.ts';
+import type { NodeContext } from '../context.ts';
 import type { LocalCopy } from './local-copy.ts';
 import { runtimeClassKey, strategyKey } from './records.ts';
 
-export interface CompleteCopyOptions {
+export interface CompleteCopyOptions extends Pick<NodeContext, 'clock' | 'log' | 'signal'> {
   readonly copy: LocalCopy;
   readonly pods: Informer;
   /** A client that may read ReplicaSets and Deployments. */
   readonly api: ApiClient;
-  readonly clock: Clock;
-  readonly log: Log;
-  readonly signal: AbortSignal;
 }
 
 /** A Deployment's strategy can change without a change of its pods, so it is read again at this interval. */

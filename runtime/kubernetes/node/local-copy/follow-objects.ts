@@ -1,13 +1,12 @@
 /** Opens the informers of the node agent and its network, all through the local copy. */
 
-import type { Clock } from '../../../base/clock.ts';
-import type { Log } from '../../../base/logging/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { Informer } from '../../client/machinery/informer.ts';
 import { type Informers, openInformers } from '../../client/machinery/informers.ts';
 import { type Resource, resources } from '../../client/object-ref.ts';
 import type { FurtherResources } from '../../network/follow.ts';
+import type { NodeContext } from '../context.ts';
 import type { NodeClients } from '../node-clients.ts';
 import { podsOfNode } from '../run-pods.ts';
 import type { RunPodsOptions } from '../run-pods-options.ts';
@@ -18,17 +17,13 @@ import { followOwnEndpoints } from './own-endpoints.ts';
 import type { Quorum } from './quorum.ts';
 import { reserveAddresses } from './reserve-addresses.ts';
 
-export interface FollowObjectsOptions {
-  readonly nodeName: string;
-  readonly clients: Omit<NodeClients, 'volumes'>;
+export interface FollowObjectsOptions
+  extends NodeClients,
+    Pick<NodeContext, 'nodeName' | 'hostAddresses' | 'clock' | 'log' | 'signal'> {
   readonly copy: LocalCopy;
   readonly quorum: Quorum;
   /** The directory in which the network plugin records the addresses of pods. */
   readonly addressDirectory: string;
-  readonly hostAddresses: () => readonly string[];
-  readonly clock: Clock;
-  readonly log: Log;
-  readonly signal: AbortSignal;
 }
 
 export interface NodeObjects {
@@ -38,21 +33,21 @@ export interface NodeObjects {
 }
 
 export function followObjects(options: FollowObjectsOptions): NodeObjects {
-  const { nodeName, clients, copy, clock, log, signal } = options;
+  const { nodeName, copy, clock, log, signal } = options;
   const context = { clock, random: Math.random, log, signal };
-  const ofCluster = openInformers({ ...context, client: clients.reader });
+  const ofCluster = openInformers({ ...context, client: options.reader });
   const open = new Map<string, Informer>();
   const of = <Type>(name: Resource<Type>): Informer<Type> => {
     const informer = open.get(name.resource) ?? copy.follow(name.resource, ofCluster.of(name));
     open.set(name.resource, informer);
     return informer as Informer<Type>;
   };
-  const pods = copy.follow('pods', podsOfNode(openInformers({ ...context, client: clients.api }), nodeName));
+  const pods = copy.follow('pods', podsOfNode(openInformers({ ...context, client: options.api }), nodeName));
   const services = of(resources.services);
   const slices = of(resources.endpointSlices);
   const own = followOwnEndpoints({ ...options, pods, services, slices });
   open.set(resources.endpointSlices.resource, own.slices);
-  completeCopy({ ...context, copy, pods, api: clients.master });
+  completeCopy({ ...context, copy, pods, api: options.master });
   pods.synced
     .then(() => reserveAddresses(options.addressDirectory, pods.lister.all()))
     .catch((error: unknown) => log.warn({ error: messageOf(error) }, 'pods may get new addresses'));
@@ -61,7 +56,7 @@ export function followObjects(options: FollowObjectsOptions): NodeObjects {
     forNetwork: {
       pods: own.pods,
       informers: { of },
-      ...furtherResources({ ...options, client: clients.master }),
+      ...furtherResources({ ...options, client: options.master }),
     },
   };
 }

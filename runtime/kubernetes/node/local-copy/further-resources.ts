@@ -1,23 +1,20 @@
 /** Follows resources for addons and network policies, each under a name of its own in the local copy. */
 import { type Clock, pause } from '../../../base/clock.ts';
-import type { Log } from '../../../base/logging/log.ts';
 import type { Typed } from '../../api/objects/object-bytes.ts';
 import { ApiError } from '../../api/status.ts';
 import type { ApiClient, Listed } from '../../client/api-client.ts';
 import { type Informer, openInformer } from '../../client/machinery/informer.ts';
 import { type Resource, resources } from '../../client/object-ref.ts';
 import type { FollowOptions, FurtherResources } from '../../network/follow.ts';
+import type { NodeContext } from '../context.ts';
 import type { LocalCopy } from './local-copy.ts';
 import type { Quorum } from './quorum.ts';
 
-export interface FurtherResourcesOptions {
+export interface FurtherResourcesOptions extends Pick<NodeContext, 'clock' | 'log' | 'signal'> {
   /** A client that may read everything. */
   readonly client: ApiClient;
   readonly copy: LocalCopy;
   readonly quorum: Pick<Quorum, 'isLost'>;
-  readonly clock: Clock;
-  readonly log: Log;
-  readonly signal: AbortSignal;
 }
 
 /** A resource that does not exist is listed again at this interval. */

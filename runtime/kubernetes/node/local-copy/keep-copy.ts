@@ -1,20 +1,17 @@
 /** Loads the local copy, decides when the node starts from it, and keeps it on disk or erases it. */
-import { type Clock, pause } from '../../../base/clock.ts';
-import type { Log } from '../../../base/logging/log.ts';
+import { pause } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
+import type { NodeContext } from '../context.ts';
 import type { CopyFiles } from './copy-files.ts';
 import { LocalCopy } from './local-copy.ts';
 import type { Quorum } from './quorum.ts';
 import { recordsToSave, resourceOf } from './records.ts';
 
-export interface KeepCopyOptions {
+export interface KeepCopyOptions extends Pick<NodeContext, 'clock' | 'log' | 'signal'> {
   readonly files: Pick<CopyFiles, 'load' | 'save' | 'erase'>;
   /** Whether this node may have a copy on disk; null while it does not know its role. */
   readonly isWanted: () => boolean | null;
   readonly quorum: Pick<Quorum, 'isLost'>;
-  readonly clock: Clock;
-  readonly log: Log;
-  readonly signal: AbortSignal;
 }
 
 export interface KeptCopy {

@@ -3,11 +3,11 @@
  * network the real state of this node's pods, so that Services, names and host ports follow them.
  */
 
-import type { Clock } from '../../../base/clock.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import type { Pod, Service } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { EndpointSlice } from '../../api/schemas/generated/types/api-discovery-v1.ts';
 import type { Informer } from '../../client/machinery/informer.ts';
+import type { NodeContext } from '../context.ts';
 import type { ObservedPod } from '../plan/observed.ts';
 import { podStatus } from '../status/pod-status.ts';
 import { informerView } from './informer-view.ts';
@@ -15,16 +15,13 @@ import type { LocalCopy } from './local-copy.ts';
 import { planOwnEndpoints } from './plan-own-endpoints.ts';
 import type { Quorum } from './quorum.ts';
 
-export interface OwnEndpointsOptions {
-  readonly nodeName: string;
+export interface OwnEndpointsOptions
+  extends Pick<NodeContext, 'nodeName' | 'hostAddresses' | 'clock' | 'signal'> {
   readonly pods: Informer<Pod>;
   readonly services: Informer<Service>;
   readonly slices: Informer<EndpointSlice>;
   readonly copy: Pick<LocalCopy, 'state' | 'confirmed'>;
   readonly quorum: Pick<Quorum, 'isLost' | 'listen'>;
-  readonly hostAddresses: () => readonly string[];
-  readonly clock: Clock;
-  readonly signal: AbortSignal;
 }
 
 export interface OwnEndpoints {

@@ -8,11 +8,11 @@
 
 import { existsSync, renameSync, rmSync, statSync } from 'node:fs';
 import path from 'node:path';
-import { type Clock, pause } from '../../../base/clock.ts';
+import { pause } from '../../../base/clock.ts';
 import { type DiskSpace, readDiskSpace } from '../../../base/files/disk-space.ts';
 import { namesIn } from '../../../base/files/optional-files.ts';
-import type { Log } from '../../../base/logging/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
+import type { NodeContext } from '../context.ts';
 import type { CriClient } from '../engine/cri-client.ts';
 import { cri } from '../engine/cri-messages.ts';
 import { podUidLabel } from '../pods/labels.ts';
@@ -21,17 +21,13 @@ import { fullFiles } from './log-files.ts';
 import { removeDeadLinks } from './log-links.ts';
 import { type LogFile, type LogLimits, limitsFor, planRotation, watchMilliseconds } from './plan-rotation.ts';
 
-export interface RotateLogsOptions {
-  readonly engine: CriClient;
+export interface RotateLogsOptions extends Pick<NodeContext, 'engine' | 'clock' | 'log' | 'signal'> {
   /** The directory with the logs of all pods. */
   readonly directory: string;
   /** Default: depends on the size of the disk. */
   readonly limits?: LogLimits | undefined;
   /** Default: measures the disk of `directory`. */
   readonly readSpace?: () => DiskSpace;
-  readonly clock: Clock;
-  readonly log: Log;
-  readonly signal: AbortSignal;
 }
 
 const usualMilliseconds = 10_000;

@@ -2,19 +2,17 @@
 
 import { allContainersOf, lastRun, type ObservedPod } from '../plan/observed.ts';
 import type { PodAction } from '../plan/plan-pod.ts';
+import type { PodParts } from '../pod-parts.ts';
 import { releaseMounts } from '../volumes/container-mounts.ts';
-import type { PodActorParts } from './actor-parts.ts';
 import { podPathsOf } from './paths.ts';
 import { actOnPod } from './pod-actor.ts';
-import type { StartProblems } from './problems.ts';
 import { StartError } from './start-error.ts';
 
 /**
  * @returns whether all actions succeeded. If not, the problem is remembered, and the pod is planned again.
  */
 export async function actOnPlan(
-  parts: PodActorParts,
-  problems: StartProblems,
+  parts: PodParts,
   seen: ObservedPod,
   actions: readonly PodAction[],
 ): Promise<boolean> {
@@ -24,11 +22,12 @@ export async function actOnPlan(
     const name = action.kind === 'startContainer' ? action.container.name : '';
     try {
       await actOnPod(parts, seen, action);
-      if (action.kind === 'startContainer' || action.kind === 'startSandbox') problems.forget(uid, name);
+      if (action.kind === 'startContainer' || action.kind === 'startSandbox')
+        parts.problems.forget(uid, name);
     } catch (error) {
       if (!(error instanceof StartError)) throw error;
       isComplete = false;
-      problems.add(seen.pod, name, error);
+      parts.problems.add(seen.pod, name, error);
       const { reason, message } = error;
       parts.tell(
         seen.pod,
@@ -43,7 +42,7 @@ export async function actOnPlan(
 }
 
 /** A start leaves its read-only copies mounted if the agent or the helper dies meanwhile. */
-async function releaseLeftMounts({ directories, ask }: PodActorParts, seen: ObservedPod): Promise<void> {
+async function releaseLeftMounts({ directories, ask }: PodParts, seen: ObservedPod): Promise<void> {
   const paths = podPathsOf(directories, seen.pod);
   for (const container of allContainersOf(seen.pod)) {
     // containerd may still carry out the start of an earlier agent, and would mount an empty directory.

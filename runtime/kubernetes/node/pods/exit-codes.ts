@@ -6,18 +6,15 @@
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { readTextIfPresent } from '../../../base/files/durable.ts';
-import type { Log } from '../../../base/logging/log.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { NodeContext } from '../context.ts';
 import type { ObservedContainer } from '../plan/observed.ts';
 import { restartPolicyOf } from '../plan/restarts.ts';
-import { type PodDirectories, podPathsOf } from './paths.ts';
+import { podPathsOf } from './paths.ts';
 import { type ShimPaths, savedExitCode, waitAtShim } from './shim-wait.ts';
 
-export interface ExitCodesOptions {
+export interface ExitCodesOptions extends Pick<NodeContext, 'directories' | 'log' | 'signal'> {
   readonly shims: ShimPaths;
-  readonly directories: PodDirectories;
-  readonly log: Log;
-  readonly signal: AbortSignal;
 }
 
 /** containerd kills a container whose start it has not finished. That container has never run. */

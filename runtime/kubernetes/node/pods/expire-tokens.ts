@@ -3,20 +3,16 @@
  * them.
  */
 
-import type { Clock } from '../../../base/clock.ts';
 import { repeat } from '../../../base/repeat.ts';
 import { readToken } from '../../apiserver/authentication/jwt.ts';
 import { followClockSteps } from '../../client/machinery/clock-steps.ts';
+import type { NodeContext } from '../context.ts';
 import type { PodTokens } from './read-sources.ts';
 
-export interface ExpireTokensOptions {
+export interface ExpireTokensOptions extends Pick<NodeContext, 'onChange' | 'clock' | 'signal'> {
   readonly tokens: PodTokens;
   /** The IDs of the keys whose tokens the API accepts. Default: keys never change. */
   readonly keyIds?: (() => readonly string[]) | undefined;
-  /** Called with the UID of a pod that needs a new token. */
-  readonly onChange: (uid: string) => void;
-  readonly clock: Clock;
-  readonly signal: AbortSignal;
 }
 
 const everyMilliseconds = 5_000;

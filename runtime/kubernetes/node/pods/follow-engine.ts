@@ -1,25 +1,19 @@
 /** Finds out which pods have changed in the container engine. */
-import type { Clock } from '../../../base/clock.ts';
 import { repeat } from '../../../base/repeat.ts';
-import type { CriClient } from '../engine/cri-client.ts';
+import type { NodeContext } from '../context.ts';
 import { podUidLabel } from './labels.ts';
 import type { PodEngine } from './pod-engine.ts';
 
-export interface FollowEngineOptions {
-  readonly engine: CriClient;
+export interface FollowEngineOptions extends Pick<NodeContext, 'engine' | 'onChange' | 'clock' | 'signal'> {
   readonly podEngine: PodEngine;
-  readonly clock: Clock;
-  readonly signal: AbortSignal;
 }
 
 /** The engine may lose events, so all pods are also compared with their earlier state at this interval. */
 const compareMilliseconds = 30_000;
 
 /** Calls `onChange` for each pod whose sandboxes or containers have changed. */
-export async function followEngine(
-  { engine, podEngine, clock, signal }: FollowEngineOptions,
-  onChange: (uid: string) => void,
-): Promise<void> {
+export async function followEngine(options: FollowEngineOptions): Promise<void> {
+  const { engine, podEngine, onChange, clock, signal } = options;
   let before = new Map<string, string>();
   const compare = async (): Promise<void> => {
     const now = await podEngine.all().catch(() => before);

@@ -5,49 +5,17 @@
 import { existsSync } from 'node:fs';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { isAskedToRestart } from '../../api/service-commands.ts';
-import type { PodAdmission } from '../admission/pod-admission.ts';
-import type { NamedDevices } from '../devices/named/named-devices.ts';
 import { isFinishedRun } from '../docker/finished-runs.ts';
-import type { StartHooks } from '../hooks/start-hooks.ts';
 import { addressOf, allContainersOf, type ObservedPod } from '../plan/observed.ts';
-import type { PodEnds } from '../pressure/pod-ends.ts';
-import type { Probes } from '../probes/run-probes.ts';
-import type { PodSizes } from '../resize/pod-sizes.ts';
-import type { VolumeSources } from '../volumes/follow-sources.ts';
+import type { PodParts } from '../pod-parts.ts';
 import { isPublished } from '../volumes/kubelet-layout.ts';
-import type { PodVolumes } from '../volumes/pod-volumes.ts';
 import { showsObjects } from '../volumes/source-names.ts';
-import type { ExitCodes } from './exit-codes.ts';
-import { type PodDirectories, podPathsOf } from './paths.ts';
-import type { PodEngine } from './pod-engine.ts';
-import type { StartProblems } from './problems.ts';
-import type { PodTokens } from './read-sources.ts';
-import type { RunRecords } from './run-records.ts';
+import { podPathsOf } from './paths.ts';
 import { endByShutdown } from './stop-pods.ts';
 import { terminationMessage } from './termination-message.ts';
 
-export interface PodObserverParts {
-  /** The pod in the API; null if there is none with this UID. */
-  readonly findPod: (uid: string) => Pod | null;
-  readonly admission: PodAdmission;
-  readonly sizes: PodSizes;
-  readonly volumes: PodVolumes;
-  readonly podEngine: PodEngine;
-  readonly exits: ExitCodes;
-  readonly runs: RunRecords;
-  readonly directories: PodDirectories;
-  readonly probes: Probes;
-  readonly startHooks: StartHooks;
-  readonly problems: StartProblems;
-  readonly sources: VolumeSources;
-  readonly tokens: PodTokens;
-  readonly podEnds: PodEnds;
-  readonly namedDevices: NamedDevices | undefined;
-  readonly hostAddresses: () => readonly string[];
-}
-
 /** Returns null if the pod exists neither in the API nor in the container engine. */
-export async function observePod(parts: PodObserverParts, uid: string): Promise<ObservedPod | null> {
+export async function observePod(parts: PodParts, uid: string): Promise<ObservedPod | null> {
   const { findPod, podEngine, directories, probes, startHooks, problems } = parts;
   const found = await podEngine.observe(uid);
   const inApi = findPod(uid);
@@ -107,7 +75,7 @@ export async function observePod(parts: PodObserverParts, uid: string): Promise<
   };
 }
 
-function refreshInMilliseconds({ sources, tokens, volumes }: PodObserverParts, pod: Pod): number | null {
+function refreshInMilliseconds({ sources, tokens, volumes }: PodParts, pod: Pod): number | null {
   if (!volumes.knows(pod.metadata?.uid ?? '')) return 0;
   if (!(pod.spec?.volumes ?? []).some(showsObjects)) return null;
   return sources.isStale(pod) ? 0 : tokens.renewInMilliseconds(pod.metadata?.uid ?? '');

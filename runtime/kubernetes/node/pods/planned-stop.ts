@@ -2,19 +2,20 @@
  * Ends the containers before a planned restart, while the agent, Services and volumes still work. Each pod
  * gets its grace period. `stop-pods.ts` ends what is left when systemd stops the agent.
  */
-import { type Clock, pause } from '../../../base/clock.ts';
+import { pause } from '../../../base/clock.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { NodeContext } from '../context.ts';
 import type { ContainerEnds } from '../hooks/end-containers.ts';
 import { beginEnds, isCritical, isDriver, type StopPodsOptions } from './stop-pods.ts';
 
-export interface PlannedStopOptions extends Pick<StopPodsOptions, 'engine' | 'directories' | 'log'> {
+export interface PlannedStopOptions
+  extends Pick<StopPodsOptions, 'engine' | 'directories' | 'log'>,
+    Pick<NodeContext, 'clock' | 'signal'> {
   readonly pods: () => readonly Pod[];
   /** The node's own, so that a container that is already ending gets no second signal. */
   readonly ends: Pick<ContainerEnds, 'end' | 'forget'>;
   /** Called for each pod when containers may start again. */
   readonly onResume: (uid: string) => void;
-  readonly clock: Clock;
-  readonly signal: AbortSignal;
 }
 
 /** A longer grace period is cut to this time. */

@@ -10,9 +10,9 @@ import { fullFiles } from '../logs/log-files.ts';
 import { graceSecondsOf } from '../plan/grace.ts';
 import { addressOf, allContainersOf, type ObservedContainer, type ObservedPod } from '../plan/observed.ts';
 import type { PodAction } from '../plan/plan-pod.ts';
+import type { PodParts } from '../pod-parts.ts';
 import { applySize } from '../resize/apply-size.ts';
 import { unpublishPod } from '../volumes/kubelet-layout.ts';
-import type { PodActorParts } from './actor-parts.ts';
 import { logPath, type PodPaths, podPathsOf } from './paths.ts';
 import { startContainer } from './start-container.ts';
 import { startSandbox } from './start-sandbox.ts';
@@ -23,7 +23,7 @@ type EndContainer = Extract<PodAction, { readonly kind: 'endContainer' }>;
  * @throws StartError if a container or sandbox cannot be started
  * @throws CriError, ApiError or HelperError if another action fails
  */
-export async function actOnPod(parts: PodActorParts, seen: ObservedPod, action: PodAction): Promise<void> {
+export async function actOnPod(parts: PodParts, seen: ObservedPod, action: PodAction): Promise<void> {
   const { engine, api, directories } = parts;
   const { pod } = seen;
   const paths = podPathsOf(directories, pod);
@@ -79,7 +79,7 @@ export async function actOnPod(parts: PodActorParts, seen: ObservedPod, action: 
   }
 }
 
-async function releaseVolumes(parts: PodActorParts, pod: Pod, paths: PodPaths): Promise<void> {
+async function releaseVolumes(parts: PodParts, pod: Pod, paths: PodPaths): Promise<void> {
   await parts.imageVolumes.release(pod, paths);
   await parts.volumes.release(pod.metadata?.uid ?? '').catch(async (error: unknown) => {
     // The CSI driver may be unable to start until this pod's `emptyDir` no longer fills the disk.
@@ -89,7 +89,7 @@ async function releaseVolumes(parts: PodActorParts, pod: Pod, paths: PodPaths): 
   await unpublishPod(paths, parts.ask);
 }
 
-async function removeOwnVolumes({ ask }: PodActorParts, { volumeDirectories }: PodPaths): Promise<void> {
+async function removeOwnVolumes({ ask }: PodParts, { volumeDirectories }: PodPaths): Promise<void> {
   for (const path of volumeDirectories) await ask({ operation: 'remove', path, unmount: true });
 }
 
@@ -97,13 +97,13 @@ async function removeOwnVolumes({ ask }: PodActorParts, { volumeDirectories }: P
  * Removes the pod's cgroup. Tries the paths of all QoS classes, because the class is unknown if the pod has
  * disappeared from the API.
  */
-async function removeGroup({ ask }: PodActorParts, { metadata }: Pod): Promise<void> {
+async function removeGroup({ ask }: PodParts, { metadata }: Pod): Promise<void> {
   for (const parent of ['/kubepods', '/kubepods/burstable', '/kubepods/besteffort'])
     await ask({ operation: 'removeCgroup', path: `${parent}/pod${metadata?.uid}` });
 }
 
 /** Updates the files in a pod's volumes. If a ConfigMap or Secret is missing, its old files stay. */
-async function refresh(parts: PodActorParts, seen: ObservedPod): Promise<void> {
+async function refresh(parts: PodParts, seen: ObservedPod): Promise<void> {
   const { startSources, volumes } = parts;
   const { pod } = seen;
   parts.sources.follow(pod);
@@ -133,7 +133,7 @@ function removeRuns(
   }
 }
 
-function endContainer(parts: PodActorParts, seen: ObservedPod, action: EndContainer): void {
+function endContainer(parts: PodParts, seen: ObservedPod, action: EndContainer): void {
   const { pod } = seen;
   const { containerId, name, cause, mustRestart } = action;
   const run = seen.containers.find(({ id }) => id === containerId);

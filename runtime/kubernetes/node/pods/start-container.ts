@@ -21,13 +21,13 @@ import type { CriDraft } from '../engine/cri-messages.ts';
 import type { Image } from '../images/provide-image.ts';
 import { addressOf, lastRun, type ObservedPod, type ObservedSandbox } from '../plan/observed.ts';
 import type { PodAction } from '../plan/plan-pod.ts';
+import type { PodParts } from '../pod-parts.ts';
 import {
   blockDevices,
   type MountContext,
   prepareMounts,
   releaseMounts,
 } from '../volumes/container-mounts.ts';
-import type { PodActorParts } from './actor-parts.ts';
 import { containerConfig } from './container-config.ts';
 import { hostsFile } from './hosts-file.ts';
 import { podPathsOf } from './paths.ts';
@@ -43,7 +43,7 @@ interface Start extends StartContainer {
 
 /** @throws StartError, CriError, ApiError */
 export async function startContainer(
-  parts: PodActorParts,
+  parts: PodParts,
   seen: ObservedPod,
   action: StartContainer,
 ): Promise<void> {
@@ -75,14 +75,11 @@ export async function startContainer(
 }
 
 /** Reads the container's variables, and brings the pod's volumes up to date. */
-async function gather(
-  parts: PodActorParts,
-  { seen: { pod }, container, sandbox }: Start,
-): Promise<MountContext> {
+async function gather(parts: PodParts, { seen: { pod }, container, sandbox }: Start): Promise<MountContext> {
   const { hostAddresses, allocatable } = parts.node();
   const podAddresses = pod.spec?.hostNetwork === true ? hostAddresses : sandbox.addresses;
   parts.sources.follow(pod);
-  const sources = await parts.startSources.read(pod, parts.services());
+  const sources = await parts.startSources.read(pod, parts.services.lister.all());
   const paths = podPathsOf(parts.directories, pod);
   const fileKey = (ref: FileKeySelector) => readFileKey(paths.volume(ref.volumeName), ref);
   return {
@@ -101,7 +98,7 @@ async function gather(
 }
 
 async function configure(
-  { node, directories }: PodActorParts,
+  { node, directories }: PodParts,
   { seen, sandbox, restarts, shortRuns }: Start,
   context: MountContext,
   image: Image,
@@ -130,7 +127,7 @@ async function configure(
   });
 }
 
-async function run(parts: PodActorParts, start: Start, config: CriDraft<'ContainerConfig'>): Promise<void> {
+async function run(parts: PodParts, start: Start, config: CriDraft<'ContainerConfig'>): Promise<void> {
   const { seen, sandbox, container, restarts } = start;
   const { engine, tell, directories } = parts;
   const { pod } = seen;
@@ -173,7 +170,7 @@ async function run(parts: PodActorParts, start: Start, config: CriDraft<'Contain
 
 /** After a failure, the container stays created, and the next plan replaces it. */
 async function makeLikeDocker(
-  parts: PodActorParts,
+  parts: PodParts,
   { seen: { pod, containers }, sandbox, container }: Start,
   containerId: string,
   imageId: string,

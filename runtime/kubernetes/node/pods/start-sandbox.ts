@@ -10,15 +10,15 @@ import { ConfigError } from '../container/config-error.ts';
 import { groupsFor } from '../container/pod-groups.ts';
 import { withProcessLimits } from '../container/process-limits.ts';
 import type { CriDraft } from '../engine/cri-messages.ts';
-import type { PodActorParts } from './actor-parts.ts';
+import type { PodParts } from '../pod-parts.ts';
 import { maxHostname, wantedHostname } from './hosts-file.ts';
 import { podPathsOf } from './paths.ts';
 import { type SandboxIdentity, sandboxConfig } from './sandbox-config.ts';
 import { StartError } from './start-error.ts';
 
 /** @throws StartError */
-export async function startSandbox(parts: PodActorParts, pod: Pod, attempt: number): Promise<void> {
-  const { engine, api, directories, ask } = parts;
+export async function startSandbox(parts: PodParts, pod: Pod, attempt: number): Promise<void> {
+  const { engine, apiOrCopy, directories, ask } = parts;
   const { machine, allocatable, dnsAddress } = parts.node();
   const paths = podPathsOf(directories, pod);
   mkdirSync(paths.admittedMark, { recursive: true, mode: 0o750 });
@@ -27,9 +27,13 @@ export async function startSandbox(parts: PodActorParts, pod: Pod, attempt: numb
   chmodSync(paths.logs, 0o755);
   parts.sources.follow(pod);
   await parts.pluginGate?.(pod);
-  await parts.volumes.provide(pod, await parts.startSources.read(pod, parts.services()), 'sandbox');
+  await parts.volumes.provide(
+    pod,
+    await parts.startSources.read(pod, parts.services.lister.all()),
+    'sandbox',
+  );
   const groups = machine.hasUnifiedGroups ? groupsFor(pod, parts.pods(), allocatable) : [];
-  const shimGroup = await parts.shims.join(pod);
+  const shimGroup = await parts.shimGroups.join(pod);
   const config = sandboxOnThisMachine(pod, { attempt, shimGroup }, paths.logs, dnsAddress);
   try {
     if (wantedHostname(pod).length > maxHostname)
@@ -38,7 +42,7 @@ export async function startSandbox(parts: PodActorParts, pod: Pod, attempt: numb
       );
     for (const group of withProcessLimits(groups, machine)) await ask({ operation: 'makeCgroup', ...group });
     await parts.ceilings?.limit(pod);
-    const runtimeHandler = await handlerOf(api, pod);
+    const runtimeHandler = await handlerOf(apiOrCopy, pod);
     await parts.startLimit.take(() => engine.runPodSandbox({ config, runtimeHandler }));
   } catch (error) {
     throw new StartError('FailedCreatePodSandBox', `Failed to create pod sandbox: ${messageOf(error)}`);

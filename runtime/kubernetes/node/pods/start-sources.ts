@@ -1,12 +1,10 @@
 /** Reads a pod's ConfigMaps, Secrets and tokens from the API, or from the local copy during an outage. */
 
-import type { Clock } from '../../../base/clock.ts';
-import type { Log } from '../../../base/logging/log.ts';
 import type { Typed } from '../../api/objects/object-bytes.ts';
 import type { Pod, Service } from '../../api/schemas/generated/types/api-core-v1.ts';
-import type { ApiClient } from '../../client/api-client.ts';
 import type { ObjectRef } from '../../client/object-ref.ts';
 import { withApiLimit } from '../api-limit.ts';
+import type { NodeContext } from '../context.ts';
 import type { LocalCopy } from '../local-copy/local-copy.ts';
 import { recordKey, tokenKey } from '../local-copy/records.ts';
 import { isOutage } from '../status/status-writer.ts';
@@ -14,13 +12,10 @@ import type { VolumeSources } from '../volumes/follow-sources.ts';
 import type { FileSources } from '../volumes/plan-files.ts';
 import { type PodTokens, readSources } from './read-sources.ts';
 
-export interface StartSourcesOptions {
-  readonly api: ApiClient;
+export interface StartSourcesOptions extends Pick<NodeContext, 'api' | 'clock' | 'log'> {
   readonly copy: LocalCopy;
   readonly tokens: PodTokens;
   readonly sources: Pick<VolumeSources, 'expire'>;
-  readonly clock: Clock;
-  readonly log: Log;
 }
 
 /** One restart reads several times, but should wait for a silent API only once. */

@@ -5,14 +5,13 @@
 
 import { existsSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { type Clock, pause } from '../../../base/clock.ts';
-import type { Log } from '../../../base/logging/log.ts';
+import { pause } from '../../../base/clock.ts';
 import { within } from '../../../base/within.ts';
 import { containerRulesOf } from '../../api/docker-rules.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { NodeContext } from '../context.ts';
 import type { CsiGate } from '../csi/gate.ts';
 import { tryToMark } from '../docker/finished-runs.ts';
-import type { CriClient } from '../engine/cri-client.ts';
 import { cri } from '../engine/cri-messages.ts';
 import { ContainerEnds } from '../hooks/end-containers.ts';
 import { allContainersOf, type PodEnd } from '../plan/observed.ts';
@@ -20,13 +19,9 @@ import { endRank } from '../plan/plan-end.ts';
 import { podUidLabel } from './labels.ts';
 import { type PodDirectories, podPathsOf } from './paths.ts';
 
-export interface StopPodsOptions {
-  readonly engine: CriClient;
+export interface StopPodsOptions extends Pick<NodeContext, 'engine' | 'directories' | 'clock' | 'log'> {
   /** The pods of this node. */
   readonly pods: readonly Pod[];
-  readonly directories: PodDirectories;
-  readonly clock: Clock;
-  readonly log: Log;
   readonly limitMilliseconds: number;
   readonly csi?: CsiGate | undefined;
 }

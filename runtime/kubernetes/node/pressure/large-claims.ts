@@ -1,23 +1,17 @@
-import type { Clock } from '../../../base/clock.ts';
 import { imagesDiskOf } from '../../../base/files/disk-records.ts';
-import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { resources } from '../../client/object-ref.ts';
 import { type Leftover, leftoverOf } from '../../controllers/volumes/copy-marks.ts';
 import { type Holder, holderOf } from '../../controllers/volumes/find-volume.ts';
 import { withApiLimit } from '../api-limit.ts';
-import type { TellEvent } from '../events.ts';
+import type { NodeContext } from '../context.ts';
 import { findVolumeData, listVolumeData } from '../volumes/volume-data.ts';
 import { type MeasureOptions, measurePath } from './measure-pods.ts';
 import { mebibytes } from './shortage.ts';
 
-export interface LargeClaimsOptions extends MeasureOptions {
+export interface LargeClaimsOptions extends MeasureOptions, Pick<NodeContext, 'pods' | 'tell' | 'clock'> {
   /** A client that may read all PersistentVolumes. */
   readonly volumeReader: Pick<ApiClient, 'find'>;
-  /** The pods of this node that have not ended. */
-  readonly pods: () => readonly Pod[];
-  readonly tell: TellEvent;
-  readonly clock: Clock;
 }
 
 const maxClaims = 3;

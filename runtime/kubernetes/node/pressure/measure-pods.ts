@@ -4,19 +4,17 @@ import type { AskHelper } from '../../../base/helper.ts';
 import { containerRulesOf } from '../../api/docker-rules.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { cgroupOf } from '../container/pod-groups.ts';
+import type { NodeContext } from '../context.ts';
 import type { CriClient } from '../engine/cri-client.ts';
 import type { CriMessage } from '../engine/cri-messages.ts';
 import { allContainersOf } from '../plan/observed.ts';
 import { podUidLabel } from '../pods/labels.ts';
-import { type PodDirectories, podPathsOf } from '../pods/paths.ts';
+import { podPathsOf } from '../pods/paths.ts';
 import { diskUse } from './disk-use.ts';
 import { type ReadText, readGroupMemory, readGroupNumber } from './kernel-files.ts';
 import type { PodDiskUse } from './pod-disk-limits.ts';
 
-export interface MeasureOptions {
-  readonly engine: CriClient;
-  readonly directories: PodDirectories;
-  readonly ask: AskHelper;
+export interface MeasureOptions extends Pick<NodeContext, 'engine' | 'directories' | 'ask'> {
   readonly read?: ReadText;
 }
 

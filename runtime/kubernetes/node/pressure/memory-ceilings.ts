@@ -1,26 +1,18 @@
 /** Keeps the memory limits of the pods' cgroups at their ceilings (`plan-ceilings.ts`). Needs cgroups v2. */
 
-import type { Clock } from '../../../base/clock.ts';
-import type { AskHelper } from '../../../base/helper.ts';
-import type { Log } from '../../../base/logging/log.ts';
 import { repeat } from '../../../base/repeat.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { podUsage } from '../../apiserver/kinds/quota/pod-usage.ts';
 import { cgroupOf, memoryLimitOf } from '../container/pod-groups.ts';
 import { bytesOf } from '../container/resources.ts';
+import type { NodeContext } from '../context.ts';
 import { criticalPriority } from './choose-victim.ts';
 import { type ReadText, readGroupMemory } from './kernel-files.ts';
 import { readHeadroom } from './machine-state.ts';
 import { largestOf, type PodMemory, planCeiling, plentifulMemoryBytes } from './plan-ceilings.ts';
 
-export interface CeilingsOptions {
-  /** The pods of this node that have not ended. */
-  readonly pods: () => readonly Pod[];
-  readonly ask: AskHelper;
+export interface CeilingsOptions extends Pick<NodeContext, 'pods' | 'ask' | 'clock' | 'log' | 'signal'> {
   readonly read?: ReadText;
-  readonly clock: Clock;
-  readonly log: Log;
-  readonly signal: AbortSignal;
 }
 
 interface MeasuredPod extends PodMemory {

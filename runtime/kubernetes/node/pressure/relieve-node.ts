@@ -5,11 +5,11 @@
  */
 
 import { pause } from '../../../base/clock.ts';
-import type { Log } from '../../../base/logging/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { podUsage } from '../../apiserver/kinds/quota/pod-usage.ts';
 import { bytesOf } from '../container/resources.ts';
+import type { NodeContext } from '../context.ts';
 import type { EvictionCause } from '../stats/work-meters.ts';
 import { chooseVictim } from './choose-victim.ts';
 import { explainDisk } from './explain-disk.ts';
@@ -27,18 +27,16 @@ import {
   type Shortage,
 } from './shortage.ts';
 
-export interface RelieveNodeOptions extends LargeClaimsOptions {
+export interface RelieveNodeOptions
+  extends LargeClaimsOptions,
+    Pick<NodeContext, 'onChange' | 'log' | 'signal'> {
   readonly readState: () => MachineState;
   /** Removes finished containers, unused images and the trash. Pods are evicted only after that. */
   readonly tidyDisk: () => Promise<void>;
   readonly podEnds: PodEnds;
   /** Called with a description of the full disk, and with no text while the disk has room. */
   readonly onWarnings: (warnings: readonly string[]) => void;
-  /** Called with the UID of a pod that must end. */
-  readonly onChange: (uid: string) => void;
   readonly onEviction?: (cause: EvictionCause) => void;
-  readonly log: Log;
-  readonly signal: AbortSignal;
 }
 
 const usualMilliseconds = 10_000;

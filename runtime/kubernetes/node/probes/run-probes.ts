@@ -4,26 +4,20 @@
  */
 
 import { backoff } from '../../../base/backoff.ts';
-import { type Clock, pause } from '../../../base/clock.ts';
+import { pause } from '../../../base/clock.ts';
 import { containerRulesOf, portsCondition } from '../../api/docker-rules.ts';
 import type { Container, Pod, Probe } from '../../api/schemas/generated/types/api-core-v1.ts';
-import type { CriClient } from '../engine/cri-client.ts';
-import type { TellEvent } from '../events.ts';
+import type { NodeContext } from '../context.ts';
 import type { ObservedContainer, ProbeResults } from '../plan/observed.ts';
 import type { PodFreezer } from '../pods/pod-freezer.ts';
 import { askProbe, type ProbeResult } from './ask-probe.ts';
 import { countResult, type ProbeCount } from './probe-count.ts';
 import type { Probed } from './probed.ts';
 
-export interface ProbesOptions {
-  readonly engine: CriClient;
-  readonly clock: Clock;
-  readonly tell: TellEvent;
-  /** Called with the pod's UID when a result changes the state of a container. */
-  readonly onChange: (uid: string) => void;
+export interface ProbesOptions
+  extends Pick<NodeContext, 'engine' | 'clock' | 'tell' | 'onChange' | 'signal'> {
   readonly freezer?: Pick<PodFreezer, 'wasFrozenSince'> | undefined;
   readonly onResult?: (report: ProbeReport) => void;
-  readonly signal: AbortSignal;
 }
 
 export interface ProbeReport {

@@ -5,10 +5,10 @@
 import { existsSync, rmSync, statfsSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { backoff } from '../../../base/backoff.ts';
-import { type Clock, pause } from '../../../base/clock.ts';
-import type { Log } from '../../../base/logging/log.ts';
+import { pause } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { repeat } from '../../../base/repeat.ts';
+import type { NodeContext } from '../context.ts';
 import { withClient } from '../engine/containerd-api.ts';
 import type { CriClient } from '../engine/cri-client.ts';
 import { CriError } from '../engine/cri-error.ts';
@@ -28,7 +28,7 @@ import type { ImageRecord } from './image-record.ts';
 import { type EngineFailure, planRepair } from './plan-repair.ts';
 import { RepairReports } from './repair-reports.ts';
 
-export interface EngineGuardOptions {
+export interface EngineGuardOptions extends Pick<NodeContext, 'clock' | 'log' | 'signal'> {
   readonly cri: CriClient;
   readonly socket: string;
   /** containerd's directory in memory. */
@@ -40,9 +40,6 @@ export interface EngineGuardOptions {
   readonly isLoaded?: CheckContext['isLoaded'];
   /** Default: `killEngine`. */
   readonly restart?: (engine: OwnEngine) => Promise<void>;
-  readonly clock: Clock;
-  readonly log: Log;
-  readonly signal: AbortSignal;
 }
 
 const watchMilliseconds = 5_000;

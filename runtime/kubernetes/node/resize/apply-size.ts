@@ -4,12 +4,12 @@ import { messageOf } from '../../../base/message-of.ts';
 import { cgroupOf, groupsFor, memoryLimitOf } from '../container/pod-groups.ts';
 import { resourcesOf } from '../container/resources.ts';
 import { allContainersOf, type ObservedPod } from '../plan/observed.ts';
-import type { PodActorParts } from '../pods/actor-parts.ts';
+import type { PodParts } from '../pod-parts.ts';
 import { readGroupMemory } from '../pressure/kernel-files.ts';
 import { withSize } from './pod-size.ts';
 
 /** Never rejects: the pod's status shows a failure, and the plan tries again. */
-export async function applySize(parts: PodActorParts, seen: ObservedPod): Promise<void> {
+export async function applySize(parts: PodParts, seen: ObservedPod): Promise<void> {
   const { pod, sizing } = seen;
   const error = await changeGroups(parts, seen).then(() => null, messageOf);
   parts.sizes.record(pod, error);
@@ -23,7 +23,7 @@ export async function applySize(parts: PodActorParts, seen: ObservedPod): Promis
   }
 }
 
-async function changeGroups(parts: PodActorParts, { pod, containers, sizing }: ObservedPod): Promise<void> {
+async function changeGroups(parts: PodParts, { pod, containers, sizing }: ObservedPod): Promise<void> {
   const { engine, ask } = parts;
   const { machine, allocatable } = parts.node();
   const before = sizing ? withSize(pod, sizing.applied) : pod;

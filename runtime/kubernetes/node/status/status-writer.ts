@@ -3,24 +3,17 @@
  * accepts no writes. (pkg/kubelet/status)
  */
 
-import { type Clock, timeOf } from '../../../base/clock.ts';
-import type { Log } from '../../../base/logging/log.ts';
-import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { timeOf } from '../../../base/clock.ts';
 import { ApiError } from '../../api/status.ts';
-import type { ApiClient } from '../../client/api-client.ts';
 import { openWorkQueue, type WorkQueue } from '../../client/machinery/work-queue.ts';
+import type { NodeContext } from '../context.ts';
 import type { ObservedPod } from '../plan/observed.ts';
 import { writeStatus } from './write-status.ts';
 
-export interface StatusWriterOptions {
-  readonly api: ApiClient;
-  /** The pod in the API; null if there is none with this UID. */
-  readonly findPod: (uid: string) => Pod | null;
-  readonly hostAddresses: () => readonly string[];
-  readonly clock: Clock;
-  readonly log: Log;
-  readonly signal: AbortSignal;
-}
+export type StatusWriterOptions = Pick<
+  NodeContext,
+  'api' | 'findPod' | 'hostAddresses' | 'clock' | 'log' | 'signal'
+>;
 
 const workers = 8;
 /** The longest pause between tries. It is short, so that pods continue soon after an outage. */

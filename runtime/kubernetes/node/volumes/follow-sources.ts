@@ -3,22 +3,13 @@
  * (pkg/kubelet/util/manager)
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { Clock } from '../../../base/clock.ts';
-import type { Log } from '../../../base/logging/log.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
-import type { ApiClient } from '../../client/api-client.ts';
 import { openInformer } from '../../client/machinery/informer.ts';
 import { resources } from '../../client/object-ref.ts';
+import type { NodeContext } from '../context.ts';
 import { namesInVolumes } from './source-names.ts';
 
-export interface VolumeSourcesOptions {
-  readonly api: ApiClient;
-  readonly clock: Clock;
-  readonly log: Log;
-  /** Called with the UID of a pod whose files may be outdated. */
-  readonly onChange: (uid: string) => void;
-  readonly signal: AbortSignal;
-}
+export type VolumeSourcesOptions = Pick<NodeContext, 'api' | 'clock' | 'log' | 'onChange' | 'signal'>;
 
 interface FollowedPod {
   /** The pod's labels and annotations, which its files may contain. */

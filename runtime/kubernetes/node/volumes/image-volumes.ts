@@ -6,16 +6,14 @@ import { existsSync, mkdirSync } from 'node:fs';
 import path from 'node:path';
 import type { Pod, Volume } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { ConfigError } from '../container/config-error.ts';
+import type { NodeContext } from '../context.ts';
 import { type ContainerdApi, snapshotter, withClient } from '../engine/containerd-api.ts';
-import type { CriClient } from '../engine/cri-client.ts';
 import { unless } from '../engine/cri-error.ts';
 import type { Images } from '../images/provide-image.ts';
 import type { PodPaths } from '../pods/paths.ts';
 import type { ProvidedVolume, VolumeContext } from './volume-context.ts';
 
-interface Options {
-  readonly engine: CriClient;
-  readonly socket: string;
+interface Options extends Pick<NodeContext, 'engine' | 'engineSocket'> {
   readonly images: Images;
 }
 
@@ -34,7 +32,7 @@ export class ImageVolumes {
     { pod, paths, ask, occasion }: VolumeContext,
     { name, image: source }: Volume,
   ): Promise<ProvidedVolume> {
-    const { engine, socket, images } = this.#options;
+    const { engine, engineSocket: socket, images } = this.#options;
     const provided = { kind: 'path', path: paths.volume(name), isReadOnly: true } as const;
     // A running pod has the mount already.
     if (occasion === 'refresh') return provided;
@@ -53,7 +51,7 @@ export class ImageVolumes {
   /** Call this when the pod's containers have ended. */
   async release(pod: Pod, paths: PodPaths): Promise<void> {
     if (!existsSync(markOf(paths))) return;
-    await withClient(this.#options.socket, (api) =>
+    await withClient(this.#options.engineSocket, (api) =>
       unless('notFound', api.call('deleteLease', { id: leaseOf(pod) })),
     );
   }

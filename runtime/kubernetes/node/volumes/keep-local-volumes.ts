@@ -22,17 +22,15 @@ import {
   withAnnotations,
   withoutDirectoryFinalizer,
 } from '../../controllers/volumes/local-state.ts';
+import type { NodeContext } from '../context.ts';
 import { applyLimit, entryOf, hasHadData } from './local-directory.ts';
 import { moveToTrash, type TrashContext } from './trash.ts';
 import { findVolumeData, unlinkVolumeData } from './volume-data.ts';
 import { factsOf, releaseLabel } from './volume-labels.ts';
 
-export interface LocalVolumesOptions extends TrashContext {
+export interface LocalVolumesOptions extends TrashContext, Pick<NodeContext, 'api' | 'nodeName'> {
   /** A client that may read and update all PersistentVolumes. */
   readonly volumes: ApiClient;
-  /** The node's own client. */
-  readonly api: ApiClient;
-  readonly nodeName: string;
 }
 
 type Volume = ApiObject & PersistentVolume;

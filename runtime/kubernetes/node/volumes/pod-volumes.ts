@@ -4,15 +4,13 @@
  */
 
 import path from 'node:path';
-import type { AskHelper } from '../../../base/helper.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { Pod, Volume } from '../../api/schemas/generated/types/api-core-v1.ts';
-import type { ApiClient } from '../../client/api-client.ts';
 import { ConfigError } from '../container/config-error.ts';
+import type { NodeContext } from '../context.ts';
 import type { CsiGate } from '../csi/gate.ts';
-import type { TellEvent } from '../events.ts';
 import { allContainersOf } from '../plan/observed.ts';
-import { type PodDirectories, podPathsOf } from '../pods/paths.ts';
+import { podPathsOf } from '../pods/paths.ts';
 import { StartError } from '../pods/start-error.ts';
 import type { PodEnds } from '../pressure/pod-ends.ts';
 import { isOutage } from '../status/status-writer.ts';
@@ -28,12 +26,8 @@ import type { Occasion, ProvidedVolume, VolumeContext } from './volume-context.t
 import { type VolumeDrivers, VolumeNotReady } from './volume-driver.ts';
 import { hasWrittenFiles, writeFiles } from './write-files.ts';
 
-export interface PodVolumesOptions {
-  readonly api: ApiClient;
-  readonly ask: AskHelper;
-  readonly tell: TellEvent;
-  readonly directories: PodDirectories;
-  readonly allocatable: () => Readonly<Record<string, string>>;
+export interface PodVolumesOptions
+  extends Pick<NodeContext, 'api' | 'ask' | 'tell' | 'directories' | 'allocatable'> {
   readonly drivers?: VolumeDrivers | undefined;
   readonly neighbours?: Neighbours;
   readonly csi?: CsiGate | undefined;

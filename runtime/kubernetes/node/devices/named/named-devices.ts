@@ -4,8 +4,6 @@
  */
 import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import type { Clock } from '../../../../base/clock.ts';
-import type { Log } from '../../../../base/logging/log.ts';
 import { messageOf } from '../../../../base/message-of.ts';
 import { repeat } from '../../../../base/repeat.ts';
 import {
@@ -17,21 +15,19 @@ import {
 import type { ConfigMap } from '../../../api/schemas/generated/types/api-core-v1.ts';
 import type { Informer } from '../../../client/machinery/informer.ts';
 import type { CountedResources } from '../../../controllers/nodes/node-object.ts';
+import type { NodeContext } from '../../context.ts';
 import type { DeviceGrant } from '../device-grant.ts';
 import type { DeviceSupply } from '../device-plugin.ts';
 import { cdiKind, cdiSpecOf, findUnits, type Unit } from './find-units.ts';
 import type { MachineDevices } from './machine-devices.ts';
 
-export interface NamedDevicesOptions {
+export interface NamedDevicesOptions extends Pick<NodeContext, 'clock' | 'log' | 'signal'> {
   readonly definitions: Informer<ConfigMap>;
   readonly machine: MachineDevices;
   /** In a folder that containerd searches for files of the Container Device Interface. */
   readonly specFile: string;
   /** For example `containerd://1.7.24`. */
   readonly engineVersion: () => string;
-  readonly clock: Clock;
-  readonly log: Log;
-  readonly signal: AbortSignal;
 }
 
 interface Found {
