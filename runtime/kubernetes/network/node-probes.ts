@@ -8,7 +8,8 @@
  */
 import net from 'node:net';
 import { pause } from '../../base/clock.ts';
-import type { ApiObject, NodeObject } from '../api/objects/object-bytes.ts';
+import { oncePerObject } from '../../base/once-per-object.ts';
+import type { NodeObject } from '../api/objects/object-bytes.ts';
 import { keyOf, resources } from '../client/object-ref.ts';
 import type { NetworkContext } from './context.ts';
 import type { Members } from './members.ts';
@@ -52,15 +53,10 @@ interface Peer {
 
 /** Combines `members` with probes of the other machines (`reachability.ts`). */
 export function probeNodes(
-  {
-    members,
-    informers,
-    nodeName,
-    clock,
-    signal,
-  }: Pick<NetworkContext, 'members' | 'informers' | 'nodeName' | 'clock' | 'signal'>,
+  options: Pick<NetworkContext, 'members' | 'informers' | 'nodeName' | 'clock' | 'signal'>,
   probe: Probe = probeAddress,
 ): Machines {
+  const { members, informers, nodeName, clock, signal } = options;
   const nodes = informers.of(resources.nodes);
   const peers = new Map<string, Peer>();
   const listeners: (() => void)[] = [];
@@ -134,14 +130,10 @@ function isInDoubt({ probes, agent }: Peer): boolean {
   return !probes.isSilent && (!probes.hasAnswered || probes.unanswered > 0 || agent?.isOnline === false);
 }
 
-const addresses = new WeakMap<ApiObject, string | null>();
-
 /** Returns the node's address in the pod network. */
-export function addressOf(node: NodeObject): string | null {
-  if (!addresses.has(node))
-    addresses.set(node, rangesOfNode(node.spec?.podCIDRs ?? [])[0]?.nodeAddress ?? null);
-  return addresses.get(node) ?? null;
-}
+export const addressOf = oncePerObject(
+  (node: NodeObject): string | null => rangesOfNode(node.spec?.podCIDRs ?? [])[0]?.nodeAddress ?? null,
+);
 
 export function probeAddress(address: string, port: number): Promise<boolean> {
   return new Promise((resolve) => {

@@ -11,9 +11,7 @@ import { eventRecorder } from '../client/machinery/record-events.ts';
 import { type Blocking, type BlockingOptions, runBlocking } from './blocking/run-blocking.ts';
 import type { NetworkContext } from './context.ts';
 import { type BackupTransport, followBackupServer } from './dns/backup-server.ts';
-import type { DnsSocket } from './dns/dns-server.ts';
-import type { InternalPods } from './dns/internal-pods.ts';
-import type { NameServer } from './dns/machine-dns.ts';
+import type { DnsOptions } from './dns/run-dns.ts';
 import { runDns } from './dns/run-dns.ts';
 import { type KeptTables, keepTables } from './kept-tables.ts';
 import { ingressSourceOf, type NodeRange, rangesOfNode } from './node-network.ts';
@@ -33,16 +31,9 @@ export interface NetworkOptions
   readonly api: ApiClient;
   /** The directory for this node's WireGuard key. */
   readonly dataDirectory: string;
-  readonly dns: {
-    readonly sockets: readonly DnsSocket[];
-    /** The name servers for names outside of the cluster. Default: those of this machine. */
-    readonly nameServers?: () => readonly NameServer[];
-    readonly isInternal?: InternalPods['has'];
-    readonly namespaceOf?: InternalPods['namespaceOf'];
+  readonly dns: Pick<DnsOptions, 'sockets' | 'nameServers' | 'isInternal' | 'namespaceOf' | 'onPorts'> & {
     /** Default: UDP sockets. */
     readonly backup?: BackupTransport;
-    /** Called once, when the server is ready, with the port of each socket. */
-    readonly onPorts?: (ports: readonly number[]) => void;
   };
 }
 

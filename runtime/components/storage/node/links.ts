@@ -8,9 +8,9 @@ import { randomBytes } from '../../../base/host/random.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import type { VolumeRecord } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
+import { addressInRange } from '../../../kubernetes/network/addresses.ts';
 import type { WriteRules } from '../../../kubernetes/network/kept-tables.ts';
 import type { NodeNetwork } from '../../../kubernetes/node/network/node-network.ts';
-import { firstAddress } from '../../../kubernetes/node/network/ranges.ts';
 import { peerOf } from '../arbiter.ts';
 import { firstPort, maxVolumes } from '../volume-object.ts';
 import type { Link } from './drbd.ts';
@@ -88,7 +88,7 @@ export class Links {
 
   #addressOf(node: string): string | null {
     const [range] = this.#nodes().lister.byKey(node)?.spec?.podCIDRs ?? [];
-    return range === undefined ? null : firstAddress(range);
+    return range === undefined ? null : addressInRange(range, 1);
   }
 }
 

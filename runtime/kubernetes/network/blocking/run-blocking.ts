@@ -46,17 +46,15 @@ export function runBlocking({ blocked, informers, tables, clock, log, signal }: 
     }
     problem = '';
   };
-  void (async () => {
+  void repeat({ clock, signal, everyMilliseconds }, async () => {
     await nodes.synced;
-    await repeat({ clock, signal, everyMilliseconds }, async () => {
-      await write().catch((error: unknown) => {
-        const before = problem;
-        problem = `The setting cluster.blockedForPods is not in force on this node: ${messageOf(error)}`;
-        if (before === '' && !signal.aborted) log.warn(problem);
-      });
-      first.resolve();
+    await write().catch((error: unknown) => {
+      const before = problem;
+      problem = `The setting cluster.blockedForPods is not in force on this node: ${messageOf(error)}`;
+      if (before === '' && !signal.aborted) log.warn(problem);
     });
-  })();
+    first.resolve();
+  });
   return {
     written: first.promise,
     warnings: () => [problem].filter(Boolean),

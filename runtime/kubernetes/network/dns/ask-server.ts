@@ -6,8 +6,7 @@ import { randomInt } from 'node:crypto';
 import dgram from 'node:dgram';
 import { connect, isIPv6 } from 'node:net';
 import type { NameServer } from './machine-dns.ts';
-
-const headerBytes = 12;
+import { headerBytes } from './message.ts';
 
 /** @returns the answer; null if the server cannot be reached, or when `signal` aborts */
 export function askServer(

@@ -58,15 +58,13 @@ export function followBackupServer(
   const checked = Promise.withResolvers<void>();
   const everyMilliseconds = () =>
     backup === null && candidates(options).length > 0 ? searchMilliseconds : checkMilliseconds;
-  void (async () => {
+  void repeat({ clock, signal, everyMilliseconds }, async () => {
     await informers.of(resources.nodes).synced;
-    await repeat({ clock, signal, everyMilliseconds }, async () => {
-      const before: string | null = backup;
-      backup = await choose();
-      checked.resolve();
-      if (backup !== before) for (const listener of listeners) listener();
-    });
-  })();
+    const before: string | null = backup;
+    backup = await choose();
+    checked.resolve();
+    if (backup !== before) for (const listener of listeners) listener();
+  });
   void repeat({ clock, signal, everyMilliseconds: heartbeatMilliseconds }, () => {
     if (backup !== null && isListening()) for (const service of services) transport.sendHeartbeat(service);
   });

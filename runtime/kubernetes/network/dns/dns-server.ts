@@ -66,10 +66,7 @@ async function serveUdp(place: DnsSocket, answer: AnswerQuestion, signal: AbortS
   };
   // Ignore failures: a question from port 0 cannot be answered.
   socket.on('message', (message, client) => void respond(message, client).catch(() => {}));
-  const bound = Promise.race([
-    once(socket, 'listening'),
-    once(socket, 'error').then(([error]) => Promise.reject(error)),
-  ]);
+  const bound = once(socket, 'listening');
   socket.bind('fd' in place ? { fd: place.fd } : { address: place.address, port: place.port });
   await bound.catch((error: unknown) => {
     socket.close();

@@ -48,11 +48,11 @@ export interface DnsRecord {
   readonly data: Buffer;
 }
 
-const headerBytes = 12;
+export const headerBytes = 12;
 /** Longer names (RFC 1035, 2.3.4) and questions are refused as malformed. Real questions are far shorter. */
 const [maxNameBytes, maxQuestionBytes] = [255, 4096];
 const [internetClass, anyClass] = [1, 255];
-const extensionType = 41;
+export const extensionType = 41;
 /**
  * The size limits of a UDP answer. Every client accepts `minUdpBytes`. Packets above `maxUdpBytes` may be
  * fragmented, and fragmented packets get lost more often.

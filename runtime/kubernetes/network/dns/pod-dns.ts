@@ -31,14 +31,10 @@ export function podDns(
   const reachable = machine.servers.map((one) => (!hostNetwork && isLoopback(one) ? server : one));
   const base = dnsPolicy === 'None' ? none : asMachine ? { ...machine, servers: reachable } : cluster;
   return {
-    servers: distinct([...base.servers, ...(dnsConfig?.nameservers ?? [])]).slice(0, maxServers),
-    searches: distinct([...base.searches, ...(dnsConfig?.searches ?? [])]).slice(0, maxSearches),
+    servers: [...new Set([...base.servers, ...(dnsConfig?.nameservers ?? [])])].slice(0, maxServers),
+    searches: [...new Set([...base.searches, ...(dnsConfig?.searches ?? [])])].slice(0, maxSearches),
     options: mergeOptions(base.options, dnsConfig?.options ?? []),
   };
-}
-
-function distinct(texts: readonly string[]): readonly string[] {
-  return [...new Set(texts)];
 }
 
 /** An option of the pod replaces the base option with the same name. */

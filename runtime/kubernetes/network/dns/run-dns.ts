@@ -27,6 +27,7 @@ export interface DnsOptions extends Omit<NetworkContext, 'tables'>, Pick<Cluster
   readonly isInternal?: (address: string) => Promise<boolean>;
   /** See `InternalPods`. Default: this agent has started no pod. */
   readonly namespaceOf?: (address: string) => string | null | undefined;
+  /** Called once, when the server is ready, with the port of each socket. */
   readonly onPorts?: (ports: readonly number[]) => void;
 }
 

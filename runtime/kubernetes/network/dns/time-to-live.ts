@@ -1,7 +1,5 @@
 /** Reads and lowers the TTLs of an answer: the times for which its records are valid. Pure. */
-
-const headerBytes = 12;
-const extensionType = 41;
+import { extensionType, headerBytes } from './message.ts';
 
 /** Returns the offsets of all TTLs in an answer. Null if the answer is damaged. */
 export function findTimes(message: Buffer): readonly number[] | null {

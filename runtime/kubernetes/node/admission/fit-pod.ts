@@ -7,15 +7,13 @@ import { amountsOf, podRequests } from '../../scheduler/cluster/amounts.ts';
 import type { NodeFacts } from '../../scheduler/cluster/node-facts.ts';
 import { requiredNodes } from '../../scheduler/rules/node-selectors.ts';
 import { tolerates } from '../../scheduler/rules/tolerations.ts';
+import { criticalPriority } from '../container/resources.ts';
 
 export interface Misfit {
   /** For example `OutOfcpu`. */
   readonly reason: string;
   readonly message: string;
 }
-
-/** The priority of `system-cluster-critical`. */
-const criticalPriority = 2_000_000_000;
 
 /** @param others the pods that hold resources of this node */
 export function findMisfit(pod: Pod, node: Node, others: readonly Pod[]): Misfit | null {

@@ -10,6 +10,7 @@ import type { CriClient } from '../engine/cri-client.ts';
 import { type CriMessage, cri } from '../engine/cri-messages.ts';
 import { openStream, type StreamRequest } from '../engine/streams.ts';
 import { streamLog } from '../logs/stream-log.ts';
+import { reportedStatus } from '../plan/observed.ts';
 import { podUidLabel } from '../pods/labels.ts';
 import { logPath, type PodDirectories, podPathsOf } from '../pods/paths.ts';
 import { chooseContainer } from './choose-container.ts';
@@ -35,7 +36,7 @@ export async function serveLog(local: LocalPods, pod: Pod, { query }: HttpReques
   const known = runs.map(({ id, metadata }) => ({ id, restarts: metadata?.attempt ?? 0 }));
   // While a container waits for its restart, the previous run is the one that has just crashed.
   const hasCrashed =
-    statusOf(pod, name)?.lastState?.terminated?.containerID === `containerd://${known[0]?.id}`;
+    reportedStatus(pod, name)?.lastState?.terminated?.containerID === `containerd://${known[0]?.id}`;
   const run = (known.length > 0 ? known : removedRuns(path.join(logs, name)))[
     isPrevious && !hasCrashed ? 1 : 0
   ];
@@ -81,17 +82,10 @@ function engineFailed(error: unknown): never {
   throw new ApiError('ServiceUnavailable', `${what}: try again in a moment, or see "trivet status"`);
 }
 
-function statusOf({ status = {} }: Pod, name: string) {
-  const { containerStatuses = [], initContainerStatuses = [], ephemeralContainerStatuses = [] } = status;
-  return [...containerStatuses, ...initContainerStatuses, ...ephemeralContainerStatuses].find(
-    (one) => one.name === name,
-  );
-}
-
 function noLog(pod: Pod, name: string, isPrevious: boolean): ApiError {
   const of = `container "${name}" in pod "${pod.metadata?.name}"`;
   if (isPrevious) return new ApiError('BadRequest', `previous terminated ${of} not found`);
-  const state = statusOf(pod, name)?.state;
+  const state = reportedStatus(pod, name)?.state;
   if (state?.terminated !== undefined) return new ApiError('BadRequest', `${of} is terminated`);
   const reason = state?.waiting?.reason ?? 'ContainerCreating';
   return new ApiError('BadRequest', `${of} is waiting to start: ${reason}`);

@@ -63,16 +63,11 @@ export function resourceValue(
   { resource, divisor }: ResourceFieldSelector,
   { allocatable }: PodContext,
 ): string {
-  const [kind, name = ''] = splitOnce(resource);
+  const [, kind, name = ''] = /^([^.]*)\.(.*)$/s.exec(resource) ?? [];
   const amounts = (kind === 'limits' ? resources.limits : resources.requests) ?? {};
   const amount =
     nanosOf(amounts[name]) ||
     (kind === 'limits' && !name.startsWith('hugepages-') ? nanosOf(allocatable[name]) : 0n);
   const parts = nanosOf(divisor ?? '0') || nanosOf('1');
   return String((amount + parts - 1n) / parts);
-}
-
-function splitOnce(text: string): readonly [string, string] {
-  const at = text.indexOf('.');
-  return [text.slice(0, at), text.slice(at + 1)];
 }

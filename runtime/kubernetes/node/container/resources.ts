@@ -4,6 +4,8 @@ import { nanosOf } from '../../api/quantities.ts';
 import type { Container, PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { qosClassOf } from '../../apiserver/kinds/core/pods/qos-class.ts';
 
+/** The priority of `system-cluster-critical`. The priority of `system-node-critical` is higher. */
+export const criticalPriority = 2_000_000_000;
 /** The period of the CPU quota, in microseconds. */
 export const quotaPeriod = 100_000;
 /** The kernel refuses a smaller quota. */
@@ -94,7 +96,7 @@ export function sharesOf(milliCpus: number): number {
  * than they requested.
  */
 function oomScoreOf(spec: PodSpec, requestedBytes: number, memoryBytes: number): number {
-  if (spec.priority !== undefined && spec.priority >= systemPriority) return -997;
+  if ((spec.priority ?? 0) >= criticalPriority) return -997;
   const quality = qosClassOf(spec);
   if (quality === 'Guaranteed') return -997;
   if (quality === 'BestEffort') return 1000;
@@ -118,9 +120,6 @@ function protectedBytes(
   const rest = all.reduce((left, one) => left - requestOf(one), bytesOf(resources?.requests?.memory));
   return Math.max(requestOf(container), least) + (rest > 0 ? Math.floor(rest / all.length) : 0);
 }
-
-/** The priority of `system-cluster-critical`. The priority of `system-node-critical` is higher. */
-const systemPriority = 2_000_000_000;
 
 export function milliOf(quantity: string | undefined): number {
   return Number((nanosOf(quantity) + 999_999n) / 1_000_000n);

@@ -1,5 +1,6 @@
 /** The permissions of a container, from its `securityContext` and its pod's. (pkg/securitycontext) Pure. */
 import type { Container, PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { cri } from '../engine/cri-messages.ts';
 import { ConfigError } from './config-error.ts';
 
 /**
@@ -11,8 +12,6 @@ export interface ImageUser {
   readonly username: string;
 }
 
-/** CRI's `NamespaceMode`. */
-const modes = { pod: 0, container: 1, node: 2, target: 3 } as const;
 /** CRI's `SecurityProfile.ProfileType`. */
 const profiles: Readonly<Record<string, number>> = { RuntimeDefault: 0, Unconfined: 1, Localhost: 2 };
 
@@ -107,11 +106,15 @@ export function namespacesOf(
   { hostNetwork, hostPID, hostIPC, shareProcessNamespace }: PodSpec,
   targetId = '',
 ) {
-  const pid = hostPID ? modes.node : shareProcessNamespace ? modes.pod : modes.container;
+  const pid = hostPID
+    ? cri.namespace.node
+    : shareProcessNamespace
+      ? cri.namespace.pod
+      : cri.namespace.container;
   return {
-    network: hostNetwork ? modes.node : modes.pod,
-    pid: targetId === '' ? pid : modes.target,
-    ipc: hostIPC ? modes.node : modes.pod,
+    network: hostNetwork ? cri.namespace.node : cri.namespace.pod,
+    pid: targetId === '' ? pid : cri.namespace.target,
+    ipc: hostIPC ? cri.namespace.node : cri.namespace.pod,
     targetId,
   };
 }

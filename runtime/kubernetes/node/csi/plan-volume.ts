@@ -3,7 +3,7 @@
  * directory, and the same as a kubelet's, because drivers rely on them. (pkg/volume/csi)
  */
 
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import type {
   CSIPersistentVolumeSource,
@@ -45,7 +45,7 @@ const accessModes: Readonly<Record<string, readonly [number, number]>> = {
 };
 
 export function hashOf(text: string): string {
-  return createHash('sha256').update(text).digest('hex');
+  return hash('sha256', text);
 }
 
 export function planVolume(pod: Pod, volume: Volume, persistent: PersistentVolume | null): CsiVolume {

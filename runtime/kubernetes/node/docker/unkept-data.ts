@@ -1,7 +1,8 @@
 /** Finds services that keep data outside of their volumes, where the next version would not find it. */
 import { existsSync } from 'node:fs';
-import { type Clock, pause } from '../../../base/clock.ts';
+import type { Clock } from '../../../base/clock.ts';
 import { type Problem, problemOf } from '../../../base/problems/problem.ts';
+import { repeat } from '../../../base/repeat.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { NodeContext } from '../context.ts';
 import { podPathsOf } from '../pods/paths.ts';
@@ -20,16 +21,13 @@ export function watchUnkeptData(options: UnkeptDataOptions): () => readonly Prob
   const { pods, clock, signal } = options;
   const found = new Map<string | undefined, Problem>();
   const present = () => new Set(pods().map(({ metadata }) => metadata?.uid));
-  void (async () => {
-    for (await pause(clock, periodSeconds * 1000, signal); !signal.aborted;) {
-      for (const uid of new Set(found.keys()).difference(present())) found.delete(uid);
-      for (const pod of pods().filter(({ metadata }) => !found.has(metadata?.uid))) {
-        const problem = await findUnkeptData(options, pod).catch(() => undefined);
-        if (problem !== undefined) found.set(pod.metadata?.uid, problem);
-      }
-      await pause(clock, periodSeconds * 1000, signal);
+  void repeat({ clock, signal, everyMilliseconds: periodSeconds * 1000, waitsFirst: true }, async () => {
+    for (const uid of new Set(found.keys()).difference(present())) found.delete(uid);
+    for (const pod of pods().filter(({ metadata }) => !found.has(metadata?.uid))) {
+      const problem = await findUnkeptData(options, pod).catch(() => undefined);
+      if (problem !== undefined) found.set(pod.metadata?.uid, problem);
     }
-  })();
+  });
   return () => [...present()].flatMap((uid) => found.get(uid) ?? []);
 }
 
@@ -38,7 +36,7 @@ export async function findUnkeptData(
     directories,
     ask,
     clock,
-  }: Pick<UnkeptDataOptions, 'directories' | 'ask'> & { readonly clock: Pick<Clock, 'wallNow'> },
+  }: Pick<NodeContext, 'directories' | 'ask'> & { readonly clock: Pick<Clock, 'wallNow'> },
   pod: Pod,
 ): Promise<Problem | undefined> {
   const { layers } = podPathsOf(directories, pod);

@@ -4,8 +4,8 @@
  */
 
 import { sleep } from '../../../base/host/time.ts';
-import { type CriMessage, criCodec } from './cri-messages.ts';
-import type { GrpcSocket, Method } from './grpc-socket.ts';
+import { type CriMessage, criMethod } from './cri-messages.ts';
+import type { GrpcSocket } from './grpc-socket.ts';
 
 export type ContainerEvent = CriMessage<'ContainerEventResponse'>;
 
@@ -21,11 +21,7 @@ export type ContainerNews =
    */
   | { readonly kind: 'interrupted' };
 
-const method: Method<object, ContainerEvent> = {
-  path: '/runtime.v1.RuntimeService/GetContainerEvents',
-  encode: criCodec('GetEventsRequest').encode,
-  decode: criCodec('ContainerEventResponse').decode,
-};
+const method = criMethod('RuntimeService/GetContainerEvents', 'GetEventsRequest', 'ContainerEventResponse');
 
 const connectMilliseconds = 1_000;
 const pauseMilliseconds = 100;

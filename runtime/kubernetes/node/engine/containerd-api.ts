@@ -1,11 +1,5 @@
 /** Typed calls of containerd's own API, for work that CRI lacks. All calls throw `CriError`. */
-import {
-  type ApiDraft,
-  type ApiMessage,
-  type ApiMessageName,
-  apiCodec,
-  commitContent,
-} from './containerd-messages.ts';
+import { commitContent, method } from './containerd-messages.ts';
 import { unless } from './cri-error.ts';
 import { type CallOptions, GrpcSocket, type Method } from './grpc-socket.ts';
 
@@ -44,18 +38,6 @@ const methods = {
   updateContent: method('content.v1.Content/Update', 'UpdateContentRequest', 'Empty'),
   writeStatus: method('content.v1.Content/Status', 'StatusRequest', 'StatusResponse'),
 } as const;
-
-function method<Q extends ApiMessageName, R extends ApiMessageName>(
-  path: string,
-  request: Q,
-  response: R,
-): Method<ApiDraft<Q>, ApiMessage<R>> {
-  return {
-    path: `/containerd.services.${path}`,
-    encode: apiCodec(request).encode,
-    decode: apiCodec(response).decode,
-  };
-}
 
 type Methods = typeof methods;
 type Request<M> = M extends Method<infer Q, infer _> ? Q : never;

@@ -2,7 +2,7 @@
  * The messages of containerd's own API (containerd 1.7) that the node agent needs: images, content,
  * snapshots, containers and leases. Unused fields are left out.
  */
-import * as messages from '../../../base/encoding/message-table.ts';
+import { methodsOf } from './grpc-methods.ts';
 
 const table = {
   Empty: {},
@@ -67,12 +67,7 @@ const table = {
   LeaseResource: { id: 'string 1', type: 'string 2' },
 } as const;
 
-type Table = typeof table;
-export type ApiMessageName = keyof Table;
-export type ApiMessage<N extends ApiMessageName> = messages.Message<Table, N, number>;
-export type ApiDraft<N extends ApiMessageName> = messages.Draft<Table, N, number>;
-
-export const apiCodec = messages.plainMessages(table).codec;
+export const method = methodsOf(table, 'containerd.services.');
 
 /** The value of `WriteContentRequest.action` for a request that contains the whole document. */
 export const commitContent = 2;

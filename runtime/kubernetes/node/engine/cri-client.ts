@@ -6,7 +6,7 @@
  */
 import { type ContainerNews, followContainers } from './container-events.ts';
 import { CriError } from './cri-error.ts';
-import { type CriDraft, type CriMessage, criCodec } from './cri-messages.ts';
+import { type CriDraft, type CriMessage, criMethod } from './cri-messages.ts';
 import { type CallOptions, GrpcSocket, type Method } from './grpc-socket.ts';
 import { type RelayingHelper, throughHelper } from './lasting-connection.ts';
 
@@ -32,8 +32,6 @@ const runtimeMethods = [
   'portForward',
   'containerStats',
   'listContainerStats',
-  'podSandboxStats',
-  'listPodSandboxStats',
 ] as const;
 const imageMethods = ['imageStatus', 'listImages', 'pullImage', 'removeImage', 'imageFsInfo'] as const;
 
@@ -118,9 +116,5 @@ export function openCriClient(socket: string, helper?: RelayingHelper): CriClien
 
 function methodOf(service: string, name: MethodName): Method<object, unknown> {
   const method = `${name[0]!.toUpperCase()}${name.slice(1)}` as Capitalize<MethodName>;
-  return {
-    path: `/runtime.v1.${service}/${method}`,
-    encode: criCodec(`${method}Request`).encode,
-    decode: criCodec(`${method}Response`).decode,
-  };
+  return criMethod(`${service}/${method}`, `${method}Request`, `${method}Response`);
 }

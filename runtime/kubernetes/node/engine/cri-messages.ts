@@ -1,10 +1,11 @@
 /**
  * The messages of the container runtime interface that a node agent needs (CRI v1, `api.proto` of cri-api
  * 0.32). `base/encoding/message-table.ts` derives the codecs and the TypeScript types from this table. The
- * names are CRI's, in camel case. Fields for Windows and deprecated fields are left out.  Times are
- * nanoseconds since 1970, rounded to about a quarter of a microsecond.
+ * names are CRI's, in camel case. Fields for Windows, deprecated fields and unused features are left out.
+ * Times are nanoseconds since 1970, rounded to about a quarter of a microsecond.
  */
-import * as messages from '../../../base/encoding/message-table.ts';
+import type * as messages from '../../../base/encoding/message-table.ts';
+import { methodsOf } from './grpc-methods.ts';
 
 const table = {
   // The runtime
@@ -19,14 +20,9 @@ const table = {
   StatusResponse: {
     status: 'RuntimeStatus 1',
     info: 'map<string,string> 2',
-    runtimeHandlers: 'repeated RuntimeHandler 3',
-    features: 'RuntimeFeatures 4',
   },
   RuntimeStatus: { conditions: 'repeated RuntimeCondition 1' },
   RuntimeCondition: { type: 'string 1', status: 'bool 2', reason: 'string 3', message: 'string 4' },
-  RuntimeHandler: { name: 'string 1', features: 'RuntimeHandlerFeatures 2' },
-  RuntimeHandlerFeatures: { recursiveReadOnlyMounts: 'bool 1', userNamespaces: 'bool 2' },
-  RuntimeFeatures: { supplementalGroupsPolicy: 'bool 1' },
 
   // Pod sandboxes
   RunPodSandboxRequest: { config: 'PodSandboxConfig 1', runtimeHandler: 'string 2' },
@@ -36,29 +32,24 @@ const table = {
     hostname: 'string 2',
     logDirectory: 'string 3',
     dnsConfig: 'DNSConfig 4',
-    portMappings: 'repeated PortMapping 5',
     labels: 'map<string,string> 6',
     annotations: 'map<string,string> 7',
     linux: 'LinuxPodSandboxConfig 8',
   },
   PodSandboxMetadata: { name: 'string 1', uid: 'string 2', namespace: 'string 3', attempt: 'uint32 4' },
   DNSConfig: { servers: 'repeated string 1', searches: 'repeated string 2', options: 'repeated string 3' },
-  PortMapping: { protocol: 'int32 1', containerPort: 'int32 2', hostPort: 'int32 3', hostIp: 'string 4' },
   LinuxPodSandboxConfig: {
     cgroupParent: 'string 1',
     securityContext: 'LinuxSandboxSecurityContext 2',
     sysctls: 'map<string,string> 3',
-    overhead: 'LinuxContainerResources 4',
     resources: 'LinuxContainerResources 5',
   },
   LinuxSandboxSecurityContext: {
     namespaceOptions: 'NamespaceOption 1',
-    selinuxOptions: 'SELinuxOption 2',
     runAsUser: 'Int64Value 3',
     runAsGroup: 'Int64Value 8',
     readonlyRootfs: 'bool 4',
     supplementalGroups: 'repeated int64 5',
-    supplementalGroupsPolicy: 'int32 11',
     privileged: 'bool 6',
     seccomp: 'SecurityProfile 9',
     apparmor: 'SecurityProfile 10',
@@ -113,11 +104,7 @@ const table = {
     pid: 'int32 2',
     ipc: 'int32 3',
     targetId: 'string 4',
-    usernsOptions: 'UserNamespace 5',
   },
-  UserNamespace: { mode: 'int32 1', uids: 'repeated IDMapping 2', gids: 'repeated IDMapping 3' },
-  IDMapping: { hostId: 'uint32 1', containerId: 'uint32 2', length: 'uint32 3' },
-  SELinuxOption: { user: 'string 1', role: 'string 2', type: 'string 3', level: 'string 4' },
   Int64Value: { value: 'int64 1' },
   SecurityProfile: { profileType: 'int32 1', localhostRef: 'string 2' },
   LinuxContainerResources: {
@@ -126,11 +113,8 @@ const table = {
     cpuShares: 'int64 3',
     memoryLimitInBytes: 'int64 4',
     oomScoreAdj: 'int64 5',
-    cpusetCpus: 'string 6',
-    cpusetMems: 'string 7',
     hugepageLimits: 'repeated HugepageLimit 8',
     unified: 'map<string,string> 9',
-    memorySwapLimitInBytes: 'int64 10',
   },
   HugepageLimit: { pageSize: 'string 1', limit: 'uint64 2' },
 
@@ -171,10 +155,7 @@ const table = {
     containerPath: 'string 1',
     hostPath: 'string 2',
     readonly: 'bool 3',
-    selinuxRelabel: 'bool 4',
     propagation: 'int32 5',
-    uidMappings: 'repeated IDMapping 6',
-    gidMappings: 'repeated IDMapping 7',
     recursiveReadOnly: 'bool 8',
     image: 'ImageSpec 9',
   },
@@ -188,13 +169,11 @@ const table = {
     capabilities: 'Capability 1',
     privileged: 'bool 2',
     namespaceOptions: 'NamespaceOption 3',
-    selinuxOptions: 'SELinuxOption 4',
     runAsUser: 'Int64Value 5',
     runAsGroup: 'Int64Value 12',
     runAsUsername: 'string 6',
     readonlyRootfs: 'bool 7',
     supplementalGroups: 'repeated int64 8',
-    supplementalGroupsPolicy: 'int32 17',
     noNewPrivs: 'bool 11',
     maskedPaths: 'repeated string 13',
     readonlyPaths: 'repeated string 14',
@@ -204,7 +183,6 @@ const table = {
   Capability: {
     addCapabilities: 'repeated string 1',
     dropCapabilities: 'repeated string 2',
-    addAmbientCapabilities: 'repeated string 3',
   },
   StartContainerRequest: { containerId: 'string 1' },
   StartContainerResponse: {},
@@ -306,7 +284,6 @@ const table = {
     cpu: 'CpuUsage 2',
     memory: 'MemoryUsage 3',
     writableLayer: 'FilesystemUsage 4',
-    swap: 'SwapUsage 5',
   },
   ContainerAttributes: {
     id: 'string 1',
@@ -327,47 +304,12 @@ const table = {
   },
   FilesystemUsage: {
     timestamp: 'int64 1',
-    fsId: 'FilesystemIdentifier 2',
     usedBytes: 'UInt64Value 3',
     inodesUsed: 'UInt64Value 4',
   },
-  FilesystemIdentifier: { mountpoint: 'string 1' },
-  SwapUsage: { timestamp: 'int64 1', swapAvailableBytes: 'UInt64Value 2', swapUsageBytes: 'UInt64Value 3' },
   ListContainerStatsRequest: { filter: 'ContainerStatsFilter 1' },
   ContainerStatsFilter: { id: 'string 1', podSandboxId: 'string 2', labelSelector: 'map<string,string> 3' },
   ListContainerStatsResponse: { stats: 'repeated ContainerStats 1' },
-  PodSandboxStatsRequest: { podSandboxId: 'string 1' },
-  PodSandboxStatsResponse: { stats: 'PodSandboxStats 1' },
-  PodSandboxStats: { attributes: 'PodSandboxAttributes 1', linux: 'LinuxPodSandboxStats 2' },
-  PodSandboxAttributes: {
-    id: 'string 1',
-    metadata: 'PodSandboxMetadata 2',
-    labels: 'map<string,string> 3',
-    annotations: 'map<string,string> 4',
-  },
-  LinuxPodSandboxStats: {
-    cpu: 'CpuUsage 1',
-    memory: 'MemoryUsage 2',
-    network: 'NetworkUsage 3',
-    process: 'ProcessUsage 4',
-    containers: 'repeated ContainerStats 5',
-  },
-  NetworkUsage: {
-    timestamp: 'int64 1',
-    defaultInterface: 'NetworkInterfaceUsage 2',
-    interfaces: 'repeated NetworkInterfaceUsage 3',
-  },
-  NetworkInterfaceUsage: {
-    name: 'string 1',
-    rxBytes: 'UInt64Value 2',
-    rxErrors: 'UInt64Value 3',
-    txBytes: 'UInt64Value 4',
-    txErrors: 'UInt64Value 5',
-  },
-  ProcessUsage: { timestamp: 'int64 1', processCount: 'UInt64Value 2' },
-  ListPodSandboxStatsRequest: { filter: 'PodSandboxStatsFilter 1' },
-  PodSandboxStatsFilter: { id: 'string 1', labelSelector: 'map<string,string> 2' },
-  ListPodSandboxStatsResponse: { stats: 'repeated PodSandboxStats 1' },
 
   // Images
   ImageStatusRequest: { image: 'ImageSpec 1', verbose: 'bool 2' },
@@ -400,7 +342,6 @@ const table = {
   ImageFsInfoRequest: {},
   ImageFsInfoResponse: {
     imageFilesystems: 'repeated FilesystemUsage 1',
-    containerFilesystems: 'repeated FilesystemUsage 2',
   },
 } as const;
 
@@ -412,7 +353,7 @@ export type CriMessage<N extends CriMessageName> = messages.Message<Table, N, nu
 /** A message to send. Every field is optional. */
 export type CriDraft<N extends CriMessageName> = messages.Draft<Table, N, number>;
 
-export const criCodec = messages.plainMessages(table).codec;
+export const criMethod = methodsOf(table, 'runtime.v1.');
 
 /** The numbers of CRI's enumerations. A field that is missing in a message is 0. */
 export const cri = {
@@ -426,6 +367,4 @@ export const cri = {
   namespace: { pod: 0, container: 1, node: 2, target: 3 },
   mountPropagation: { private: 0, hostToContainer: 1, bidirectional: 2 },
   securityProfile: { runtimeDefault: 0, unconfined: 1, localhost: 2 },
-  supplementalGroupsPolicy: { merge: 0, strict: 1 },
-  protocol: { tcp: 0, udp: 1, sctp: 2 },
 } as const;

@@ -2,10 +2,10 @@
 import { type Draft, type MessageTable, plainMessages } from '../../../base/encoding/message-table.ts';
 
 /** Clients use a method's `encode` and `decode`. Servers use the other two functions. */
-export function methodsOf<T extends MessageTable>(table: T) {
+export function methodsOf<T extends MessageTable>(table: T, prefix = '') {
   const { codec } = plainMessages(table);
   return <Q extends keyof T & string, R extends keyof T & string>(name: string, request: Q, response: R) => ({
-    path: `/${name}`,
+    path: `/${prefix}${name}`,
     encode: codec(request).encode,
     decode: codec(response).decode,
     decodeRequest: codec(request).decode,

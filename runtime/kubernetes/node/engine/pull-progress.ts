@@ -3,7 +3,7 @@
  * its finished and unfinished downloads. Leases do not name their image, so two pulls from one repository
  * that begin at the same moment can be confused. Therefore never fail a pull only because of these figures.
  */
-import { ContainerdApi } from './containerd-api.ts';
+import { type ContainerdApi, withClient } from './containerd-api.ts';
 
 export interface PullProgress {
   /** The bytes of the image that are on this node. */
@@ -24,8 +24,7 @@ export async function measurePull(
   repository: string,
   sinceMilliseconds: number,
 ): Promise<PullProgress> {
-  const api = new ContainerdApi(socket, '');
-  try {
+  return await withClient(socket, async (api) => {
     const leases = (await api.call('listLeases', {})).leases
       .map(({ id, createdAt }) => ({
         id,
@@ -38,9 +37,7 @@ export async function measurePull(
       if (progress !== null) return progress;
     }
     return { bytes: 0, isDownloading: true };
-  } finally {
-    api.close();
-  }
+  });
 }
 
 /** Returns null if the lease belongs to another repository, or has no manifest yet. */

@@ -12,7 +12,7 @@ export interface ImageCollectorOptions extends Pick<NodeContext, 'engine' | 'clo
   readonly isWanted?: (name: string) => boolean;
 }
 
-const intervalMilliseconds = 300_000;
+const everyMilliseconds = 300_000;
 /** If more than `highShare` of the disk is in use, images are removed until `lowShare` is reached. */
 const highShare = 0.85;
 const lowShare = 0.8;
@@ -30,11 +30,8 @@ export class ImageCollector {
 
   /** Resolves when the signal is aborted. */
   async run(): Promise<void> {
-    const { clock, log, signal } = this.#options;
     const failure = 'unused images could not be removed';
-    await repeat({ clock, log, signal, everyMilliseconds: intervalMilliseconds, failure }, () =>
-      this.collect(),
-    );
+    await repeat({ ...this.#options, everyMilliseconds, failure }, () => this.collect());
   }
 
   /** @throws CriError */

@@ -6,6 +6,7 @@ import { readdirSync } from 'node:fs';
 import path from 'node:path';
 import type { Clock } from '../../../base/clock.ts';
 import { readTextIfPresent } from '../../../base/files/durable.ts';
+import { hasCondition } from '../../api/objects/object-state.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { allContainersOf, type ObservedContainer } from '../plan/observed.ts';
 import { pluginsPending, StartError } from '../pods/start-error.ts';
@@ -84,7 +85,7 @@ function installedPlugins(directory: string): ReadonlySet<string> {
 }
 
 /** The condition alone is not enough, because it can be from before the boot. */
-function hasSettled({ spec, status }: Pod, runs: readonly ObservedContainer[], wallNow: number): boolean {
+function hasSettled(pod: Pod, runs: readonly ObservedContainer[], wallNow: number): boolean {
   const hasRunLong = ({ name }: { readonly name: string }) =>
     runs.some(
       (run) =>
@@ -92,6 +93,5 @@ function hasSettled({ spec, status }: Pod, runs: readonly ObservedContainer[], w
         run.state === 'running' &&
         Math.abs(wallNow - run.startedMs) >= settleMilliseconds,
     );
-  const isReady = status?.conditions?.some((one) => one.type === 'Ready' && one.status === 'True') ?? false;
-  return isReady && (spec?.containers ?? []).every(hasRunLong);
+  return hasCondition(pod, 'Ready') && (pod.spec?.containers ?? []).every(hasRunLong);
 }

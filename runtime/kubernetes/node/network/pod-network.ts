@@ -8,10 +8,10 @@ import { hasIPv6 } from '../../../base/has-ipv6.ts';
 import type { AskHelper } from '../../../base/helper.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { resources } from '../../client/object-ref.ts';
+import { addressInRange } from '../../network/addresses.ts';
 import { dnsListener, ingressSourceOf } from '../../network/node-network.ts';
 import { mtuOver, readLinks } from '../../network/tunnel/mtu.ts';
 import { planPluginList } from './plugin-list.ts';
-import { firstAddress } from './ranges.ts';
 
 const fileName = '10-trivet.conflist';
 
@@ -32,7 +32,7 @@ export async function preparePodNetwork(
 ): Promise<readonly string[]> {
   const node = await api.get({ ...resources.nodes, namespace: '', name: nodeName });
   const usable = (node.spec?.podCIDRs ?? []).filter((pods) => !pods.includes(':') || hasIPv6());
-  const ranges = usable.map((pods) => ({ pods, node: firstAddress(pods) }));
+  const ranges = usable.map((pods) => ({ pods, node: addressInRange(pods, 1) }));
   if (ranges.length === 0) throw new Error('this node has no addresses for its pods yet');
   const lines = ranges.map(({ node: address }) => `address replace ${address} dev lo`);
   // With this scope, the kernel does not choose the ingress's address for other programs' connections.

@@ -1,6 +1,6 @@
 /** The observed state of a pod: its object in the API, and its containers in the container engine. */
 
-import type { Container, Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { Container, ContainerStatus, Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { Sizing } from '../resize/pod-size.ts';
 
 /** The environment that the containers of a pod share: the network, process namespaces and the cgroup. */
@@ -148,6 +148,13 @@ export function addressOf(
 export function allContainersOf({ spec }: Pod): readonly Container[] {
   const { containers = [], initContainers = [], ephemeralContainers = [] } = spec ?? {};
   return [...initContainers, ...containers, ...ephemeralContainers];
+}
+
+/** Returns the status that the API has for a container. */
+export function reportedStatus({ status = {} }: Pod, name: string): ContainerStatus | undefined {
+  const { containerStatuses = [], initContainerStatuses = [], ephemeralContainerStatuses = [] } = status;
+  const all = [...containerStatuses, ...initContainerStatuses, ...ephemeralContainerStatuses];
+  return all.find((one) => one.name === name);
 }
 
 /** Returns whether an init container keeps running beside the pod's other containers. */

@@ -9,6 +9,7 @@ import { pause } from '../../../base/clock.ts';
 import { within } from '../../../base/within.ts';
 import { containerRulesOf } from '../../api/docker-rules.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { criticalPriority } from '../container/resources.ts';
 import type { NodeContext } from '../context.ts';
 import type { CsiGate } from '../csi/gate.ts';
 import { tryToMark } from '../docker/finished-runs.ts';
@@ -26,8 +27,6 @@ export interface StopPodsOptions extends Pick<NodeContext, 'engine' | 'directori
   readonly csi?: CsiGate | undefined;
 }
 
-/** Pods with at least this priority (`system-cluster-critical`) end last, because others may need them. */
-const criticalPriority = 2_000_000_000;
 /** The fraction of the time limit that pods below `criticalPriority` may use. */
 const ordinaryShare = 0.7;
 /** CSI drivers count as critical, and get this fraction to unmount the volumes of the other pods. */
@@ -59,6 +58,7 @@ export async function stopPods(options: StopPodsOptions): Promise<void> {
   await stopSome(options, critical, endMilliseconds - clock.now());
 }
 
+/** Critical pods end last, because others may need them. */
 export function isCritical(pod: Pod): boolean {
   return (pod.spec?.priority ?? 0) >= criticalPriority || isDriver(pod);
 }

@@ -1,6 +1,7 @@
 /**
  * Chooses the pod that a node evicts when its memory or its disk is nearly full. (pkg/kubelet/eviction) Pure.
  */
+import { criticalPriority } from '../container/resources.ts';
 export interface PodUse {
   readonly uid: string;
   readonly priority: number;
@@ -15,9 +16,6 @@ export interface Usefulness {
   readonly minTotalBytes: number;
 }
 
-/** Pods with at least this priority (`system-cluster-critical`) are never evicted. The cluster needs them. */
-export const criticalPriority = 2_000_000_000;
-
 /**
  * Prefers pods that use more than they have requested. Among these, prefers the lowest priority, and then the
  * pod that exceeds its request the most. Returns null if no pod may be evicted, or if eviction would free
@@ -27,6 +25,7 @@ export function chooseVictim(
   pods: readonly PodUse[],
   { minBytes, minTotalBytes }: Usefulness,
 ): PodUse | null {
+  // Critical pods are never evicted, because the cluster needs them.
   const candidates = pods.filter(
     ({ priority, usedBytes }) => priority < criticalPriority && usedBytes >= minBytes,
   );

@@ -4,9 +4,8 @@ import { repeat } from '../../../base/repeat.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { podUsage } from '../../apiserver/kinds/quota/pod-usage.ts';
 import { cgroupOf, memoryLimitOf } from '../container/pod-groups.ts';
-import { bytesOf } from '../container/resources.ts';
+import { bytesOf, criticalPriority } from '../container/resources.ts';
 import type { NodeContext } from '../context.ts';
-import { criticalPriority } from './choose-victim.ts';
 import { type ReadText, readGroupMemory } from './kernel-files.ts';
 import { readHeadroom } from './machine-state.ts';
 import { largestOf, type PodMemory, planCeiling, plentifulMemoryBytes } from './plan-ceilings.ts';
@@ -21,7 +20,7 @@ interface MeasuredPod extends PodMemory {
   readonly limitBytes: number;
 }
 
-const checkMilliseconds = 2_000;
+const everyMilliseconds = 2_000;
 /** Pods are measured at least this often, because one may have grown while another has shrunk. */
 const measureMilliseconds = 30_000;
 
@@ -46,20 +45,17 @@ export class MemoryCeilings {
    * @param onShort called when the headroom is used up
    */
   async run(onShort: () => void): Promise<void> {
-    const { read, clock, log, signal } = this.#options;
+    const { read, clock } = this.#options;
     let last = { freeBytes: Number.POSITIVE_INFINITY, atMilliseconds: 0 };
     const failure = 'the memory of pods could not be limited';
-    await repeat(
-      { clock, log, signal, everyMilliseconds: checkMilliseconds, waitsFirst: true, failure },
-      async () => {
-        const freeBytes = Math.min(readHeadroom(read), plentifulMemoryBytes);
-        const isDue = clock.now() - last.atMilliseconds >= measureMilliseconds;
-        if (!isDue && Math.abs(freeBytes - last.freeBytes) < toleranceAt(freeBytes)) return;
-        if (freeBytes < 0) onShort();
-        await this.#limitAll(freeBytes);
-        last = { freeBytes, atMilliseconds: clock.now() };
-      },
-    );
+    await repeat({ ...this.#options, everyMilliseconds, waitsFirst: true, failure }, async () => {
+      const freeBytes = Math.min(readHeadroom(read), plentifulMemoryBytes);
+      const isDue = clock.now() - last.atMilliseconds >= measureMilliseconds;
+      if (!isDue && Math.abs(freeBytes - last.freeBytes) < toleranceAt(freeBytes)) return;
+      if (freeBytes < 0) onShort();
+      await this.#limitAll(freeBytes);
+      last = { freeBytes, atMilliseconds: clock.now() };
+    });
   }
 
   async #limitAll(freeBytes: number): Promise<void> {

@@ -1,18 +1,14 @@
 /** Asks a gRPC server for its health. (grpc.health.v1.Health/Check) */
-import { plainMessages } from '../../../base/encoding/message-table.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { CriError } from '../engine/cri-error.ts';
+import { methodsOf } from '../engine/grpc-methods.ts';
 import { GrpcSocket } from '../engine/grpc-socket.ts';
 
-const { codec } = plainMessages({
+const method = methodsOf({
   Request: { service: 'string 1' },
   Response: { status: 'int32 1' },
 } as const);
-const check = {
-  path: '/grpc.health.v1.Health/Check',
-  encode: codec('Request').encode,
-  decode: codec('Response').decode,
-};
+const check = method('grpc.health.v1.Health/Check', 'Request', 'Response');
 const statuses = ['UNKNOWN', 'SERVING', 'NOT_SERVING', 'SERVICE_UNKNOWN'];
 const maxMessageBytes = 4096;
 const maxReasonLength = 1024;

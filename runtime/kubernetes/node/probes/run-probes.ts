@@ -6,9 +6,11 @@
 import { backoff } from '../../../base/backoff.ts';
 import { pause } from '../../../base/clock.ts';
 import { containerRulesOf, portsCondition } from '../../api/docker-rules.ts';
+import { hasCondition } from '../../api/objects/object-state.ts';
 import type { Container, Pod, Probe } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { NodeContext } from '../context.ts';
 import type { ObservedContainer, ProbeResults } from '../plan/observed.ts';
+import { reportedStatus } from '../plan/observed.ts';
 import type { PodFreezer } from '../pods/pod-freezer.ts';
 import { askProbe, type ProbeResult } from './ask-probe.ts';
 import { countResult, type ProbeCount } from './probe-count.ts';
@@ -110,22 +112,16 @@ export class Probes {
     const probed = (): Probed => ({ containerId, container, host: host() });
     const { startupProbe, livenessProbe, readinessProbe } = container;
     // After a restart of this agent, a container keeps its state from the API until a probe changes it.
-    const { containerStatuses = [], initContainerStatuses = [] } = pod.status ?? {};
-    const before = [...containerStatuses, ...initContainerStatuses].find(
-      ({ name }) => name === container.name,
-    );
+    const before = reportedStatus(pod, container.name);
     const isKnown = before?.containerID === `containerd://${containerId}`;
     const hasPortCheck = containerRulesOf(pod, container.name)?.hasPortCheck;
-    const wereOpen = pod.status?.conditions?.some(
-      (one) => one.type === portsCondition && one.status === 'True',
-    );
     const followed: Followed = {
       uid: pod.metadata?.uid ?? '',
       results: {
         started: startupProbe === undefined || (isKnown && before.started === true),
         alive: true,
         ready: readinessProbe === undefined || (isKnown && before.ready),
-        ...(hasPortCheck && { isListening: isKnown && wereOpen === true }),
+        ...(hasPortCheck && { isListening: isKnown && hasCondition(pod, portsCondition) }),
       },
       ending: new AbortController(),
       restartProbes: new AbortController(),

@@ -1,6 +1,7 @@
 /** Creates the conditions in the status of a pod. (pkg/kubelet/status) Pure. */
 
 import { containerRulesOf, portsCondition } from '../../api/docker-rules.ts';
+import { hasCondition } from '../../api/objects/object-state.ts';
 import type { ContainerStatus, Pod, PodCondition } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { allContainersOf, isSidecar, lastRun, newestSandbox, type ObservedPod } from '../plan/observed.ts';
 import { isFinal, isInitDone, isInitialized, isOver, type Phase } from '../plan/phase.ts';
@@ -81,10 +82,9 @@ function containersReady({ spec }: Pod, phase: Phase, statuses: readonly Contain
 
 function initialized(seen: ObservedPod, phase: Phase): Verdict {
   if (phase === 'Succeeded') return { ...holds, reason: 'PodCompleted' };
-  const { spec, status } = seen.pod;
+  const { spec } = seen.pod;
   // The containers of a failed pod may have been removed already.
-  const was = status?.conditions?.some((one) => one.type === 'Initialized' && one.status === 'True');
-  if (isInitialized(seen) || (phase === 'Failed' && was)) return holds;
+  if (isInitialized(seen) || (phase === 'Failed' && hasCondition(seen.pod, 'Initialized'))) return holds;
   const names = (spec?.initContainers ?? []).filter((one) => !isInitDone(seen, one)).map(({ name }) => name);
   const message = `containers with incomplete status: [${names.join(' ')}]`;
   return { status: 'False', reason: 'ContainersNotInitialized', message };

@@ -1,6 +1,6 @@
 /** Creates the status of a pod for the API. (pkg/kubelet: generateAPIPodStatus) Pure. */
 import type { Container, ContainerStatus, PodStatus } from '../../api/schemas/generated/types/api-core-v1.ts';
-import { newestSandbox, type ObservedPod } from '../plan/observed.ts';
+import { newestSandbox, type ObservedPod, reportedStatus } from '../plan/observed.ts';
 import { isFinal, reportedPhase } from '../plan/phase.ts';
 import { containerStatus } from './container-status.ts';
 import { podConditions } from './pod-conditions.ts';
@@ -51,11 +51,9 @@ export function podStatus(seen: ObservedPod, { hostAddresses, now }: StatusConte
 }
 
 /** Returns the last status of a container that was removed, for example after an eviction. */
-function statusOfRemoved({ pod: { status = {} }, containers }: ObservedPod, name: string) {
-  if (!isFinal(status.phase) || containers.some((one) => one.name === name)) return undefined;
-  const { containerStatuses = [], initContainerStatuses = [], ephemeralContainerStatuses = [] } = status;
-  const all = [...containerStatuses, ...initContainerStatuses, ...ephemeralContainerStatuses];
-  return all.find((one) => one.name === name);
+function statusOfRemoved({ pod, containers }: ObservedPod, name: string) {
+  if (!isFinal(pod.status?.phase) || containers.some((one) => one.name === name)) return undefined;
+  return reportedStatus(pod, name);
 }
 
 function byName(a: ContainerStatus, b: ContainerStatus): number {

@@ -1,5 +1,6 @@
 /** Finds the names of the objects to which the volumes and variables of a pod refer. Pure. */
 import type { Pod, Volume } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { allContainersOf } from '../plan/observed.ts';
 import type { TokenProjection } from './plan-files.ts';
 
 export interface SourceNames {
@@ -28,9 +29,8 @@ export function namesInVolumes({ spec }: Pod): SourceNames {
   };
 }
 
-export function namesInVariables({ spec }: Pod): Omit<SourceNames, 'tokens'> {
-  const { initContainers = [], containers = [], ephemeralContainers = [] } = spec ?? {};
-  const all = [...initContainers, ...containers, ...ephemeralContainers];
+export function namesInVariables(pod: Pod): Omit<SourceNames, 'tokens'> {
+  const all = allContainersOf(pod);
   const groups = all.flatMap(({ envFrom = [] }) => envFrom);
   const single = all.flatMap(({ env = [] }) => env).map(({ valueFrom }) => valueFrom);
   return {

@@ -1,5 +1,5 @@
 /** Finds the devices of this machine that match a definition, and describes them for containerd. */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { DeviceDefinition } from '../../../../config/devices-schema.ts';
 import type { DeviceFile, MachineDevices } from './machine-devices.ts';
 
@@ -23,9 +23,7 @@ export function findUnits(
   const sets = definition.path === undefined ? byUsb(name, definition, machine) : byPath(definition, machine);
   return sets.map((all) => {
     const files = [...new Map(all.map((file) => [file.path, file])).values()];
-    const digest = createHash('sha256')
-      .update(JSON.stringify([files, permissions]))
-      .digest('hex');
+    const digest = hash('sha256', JSON.stringify([files, permissions]));
     return { id: `device-${name}-${digest.slice(0, 12)}`, files, permissions };
   });
 }
