@@ -4,15 +4,6 @@ import { messageOf } from '../../base/message-of.ts';
 import { repeat } from '../../base/repeat.ts';
 import type { KeptTables } from './kept-tables.ts';
 
-export interface KeptRules {
-  /** Resolves after the first attempt to write the rules. */
-  readonly attempted: Promise<void>;
-  /** Resolves when the kernel has got rules for the first time. */
-  readonly written: Promise<void>;
-  /** Why the latest rules are not in the kernel; '' if they are. */
-  readonly failure: () => string;
-}
-
 interface KeptRulesOptions {
   readonly tables: KeptTables;
   readonly clock: Clock;
@@ -23,11 +14,7 @@ const everyMilliseconds = 1_000;
 const retryMilliseconds = 5_000;
 
 /** @param wanted returns text that replaces the owner's tables. It is called every second. */
-export function keepRules(
-  { tables, clock, signal }: KeptRulesOptions,
-  owner: string,
-  wanted: () => string,
-): KeptRules {
+export function keepRules({ tables, clock, signal }: KeptRulesOptions, owner: string, wanted: () => string) {
   const [attempted, written] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   let [inKernel, failure] = ['', ''];
   const send = tables.keep(owner, () => {
@@ -44,8 +31,11 @@ export function keepRules(
     attempted.resolve();
   });
   return {
+    /** Resolves after the first attempt to write the rules. */
     attempted: attempted.promise,
+    /** Resolves when the kernel has got rules for the first time. */
     written: written.promise,
+    /** Why the latest rules are not in the kernel; '' if they are. */
     failure: () => failure.replace(/\n.*/s, ''),
   };
 }

@@ -7,22 +7,12 @@ import { keyOf } from '../client/object-ref.ts';
 import { normalAddress } from './addresses.ts';
 import type { Members } from './members.ts';
 
-export interface LostMachines {
-  /**
-   * Endpoints of the API server have no node name (''). Such endpoints are matched to a machine by their
-   * address.
-   */
-  readonly isLost: (nodeName: string, address: string) => boolean;
-  /** A text that changes whenever a machine is lost or returns. */
-  readonly key: string;
-}
-
 /** @param ownName the name of this node, which never counts as lost */
 export function lostMachines(
   nodes: readonly NodeObject[],
   ownName: string,
   members: Pick<Members, 'isOnline'>,
-): LostMachines {
+) {
   const lost = nodes.filter((node) => keyOf(node) !== ownName && !members.isOnline(keyOf(node)));
   const names = new Set(lost.map(keyOf));
   const addresses = new Set(
@@ -31,7 +21,13 @@ export function lostMachines(
       .map((entry) => normalAddress(entry.address)?.text ?? ''),
   );
   return {
-    isLost: (nodeName, address) => (nodeName === '' ? addresses.has(address) : names.has(nodeName)),
+    /**
+     * Endpoints of the API server have no node name (''). Such endpoints are matched to a machine by their
+     * address.
+     */
+    isLost: (nodeName: string, address: string) =>
+      nodeName === '' ? addresses.has(address) : names.has(nodeName),
+    /** A text that changes whenever a machine is lost or returns. */
     key: JSON.stringify([[...names].sort(), [...addresses].sort()]),
   };
 }

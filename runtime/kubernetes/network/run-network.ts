@@ -8,7 +8,7 @@ import { readTunnelName, saveTunnelName, tunnelKeyFile } from '../../base/files/
 import type { Problem } from '../../base/problems/problem.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { eventRecorder } from '../client/machinery/record-events.ts';
-import { type Blocking, type BlockingOptions, runBlocking } from './blocking/run-blocking.ts';
+import { type BlockingOptions, runBlocking } from './blocking/run-blocking.ts';
 import type { NetworkContext } from './context.ts';
 import { type BackupTransport, followBackupServer } from './dns/backup-server.ts';
 import type { DnsOptions } from './dns/run-dns.ts';
@@ -50,18 +50,10 @@ export interface SharedNetwork {
   readonly machines: Machines;
 }
 
-export interface RunningNetwork extends Pick<Machines, 'isRunning'> {
-  readonly shared: SharedNetwork;
-  readonly blocking: Blocking;
-  readonly problems: () => readonly Problem[];
-  /** Writes the tunnel's settings and routes again. */
-  readonly repairTunnel: () => void;
-  /** Makes the other nodes drop the endpoints of this machine, because it shuts down. */
-  readonly leave: () => Promise<void>;
-}
+export type RunningNetwork = ReturnType<typeof runNetwork>;
 
 /** Returns at once, and runs until `signal` aborts. */
-export function runNetwork(options: NetworkOptions): RunningNetwork {
+export function runNetwork(options: NetworkOptions) {
   const { podRanges, informers, dns, dataDirectory, ask } = options;
   const tunnel = readTunnelName(dataDirectory);
   saveTunnelName(dataDirectory, tunnel);
@@ -90,8 +82,10 @@ export function runNetwork(options: NetworkOptions): RunningNetwork {
     shared: { ranges, ingressSources, siteNames, tables, services: context.services, machines: members },
     blocking,
     problems,
+    /** Writes the tunnel's settings and routes again. */
     repairTunnel,
     isRunning: members.isRunning,
+    /** Makes the other nodes drop the endpoints of this machine, because it shuts down. */
     leave: async () => {
       await ask({ operation: 'nft', input: ranges.map((range) => silence(range, probePort)).join('') });
     },

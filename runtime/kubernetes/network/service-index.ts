@@ -5,21 +5,11 @@ import type { EndpointSlice } from '../api/schemas/generated/types/api-discovery
 import type { Informers } from '../client/machinery/informers.ts';
 import { keyOf, resources } from '../client/object-ref.ts';
 
-export interface ServiceIndex {
-  readonly synced: Promise<unknown>;
-  /** The keys of all Services: `NAMESPACE/NAME`. */
-  readonly keys: () => readonly string[];
-  readonly service: (key: string) => Service | null;
-  /** Whether the namespace has a Service. */
-  readonly hasNamespace: (name: string) => boolean;
-  readonly slices: (key: string) => readonly EndpointSlice[];
-  /** Calls the listener with the key of each Service that has changed, or whose endpoints have changed. */
-  readonly listen: (listener: (key: string) => void) => void;
-}
+export type ServiceIndex = ReturnType<typeof openServiceIndex>;
 
 const serviceLabel = 'kubernetes.io/service-name';
 
-export function openServiceIndex(informers: Informers): ServiceIndex {
+export function openServiceIndex(informers: Informers) {
   const services = informers.of(resources.services);
   const slices = informers.of(resources.endpointSlices);
   const byService = new Map<string, Map<string, EndpointSlice>>();
@@ -46,11 +36,14 @@ export function openServiceIndex(informers: Informers): ServiceIndex {
   });
   return {
     synced: Promise.all([services.synced, slices.synced]),
-    keys: () => services.lister.all().map(keyOf),
-    service: (key) => services.lister.byKey(key),
-    hasNamespace: (name) => services.lister.inNamespace(name).length > 0,
-    slices: (key) => [...(byService.get(key)?.values() ?? [])],
-    listen: (listener) => {
+    /** The keys of all Services: `NAMESPACE/NAME`. */
+    keys: (): readonly string[] => services.lister.all().map(keyOf),
+    service: (key: string): Service | null => services.lister.byKey(key),
+    /** Whether the namespace has a Service. */
+    hasNamespace: (name: string) => services.lister.inNamespace(name).length > 0,
+    slices: (key: string): readonly EndpointSlice[] => [...(byService.get(key)?.values() ?? [])],
+    /** Calls the listener with the key of each Service that has changed, or whose endpoints have changed. */
+    listen: (listener: (key: string) => void) => {
       listeners.push(listener);
       for (const key of services.lister.all().map(keyOf)) listener(key);
     },

@@ -25,7 +25,6 @@ import { pacer } from './pods/pace.ts';
 import { PlannedStop } from './pods/planned-stop.ts';
 import { podsWithFiles } from './pods/remove-leftovers.ts';
 import { stopPods } from './pods/stop-pods.ts';
-import type { UseReports } from './pressure/resource-use.ts';
 import type { RunPodsOptions } from './run-pods-options.ts';
 import type { StatsSources } from './stats/pod-records.ts';
 import { isOutage, maxRetryMilliseconds } from './status/status-writer.ts';
@@ -38,22 +37,14 @@ import { syncPod } from './sync-pod.ts';
  */
 const workers = 200;
 
-export interface RunningPods {
-  /** Returns full sentences for `trivet status`. */
-  readonly problems: () => readonly Problem[];
-  readonly use: UseReports;
-  readonly stats: StatsSources;
-  /** Ends all containers before the machine shuts down. Abort the signal of `runPods` first. */
-  readonly stopAll: (limitMilliseconds: number) => Promise<void>;
-  readonly planned: PlannedStop;
-}
+export type RunningPods = ReturnType<typeof runPods>;
 
 /** The pods that are assigned to this node. */
 export function podsOfNode(informers: Informers, nodeName: string): Informer<Pod> {
   return informers.of(resources.pods, { fieldSelector: `spec.nodeName=${nodeName}` });
 }
 
-export function runPods(options: RunPodsOptions): RunningPods {
+export function runPods(options: RunPodsOptions) {
   const { directories, clock, log, csi } = options;
   makeLogDirectory(directories.logs, log);
   const onChange = (uid: string): void => queue.add(uid);
@@ -67,8 +58,11 @@ export function runPods(options: RunPodsOptions): RunningPods {
   void followEngine({ ...parts, podEngine: { ...podEngine, all } });
   const { use, diskWarnings } = keepRoom(parts);
   const unkeptData = watchUnkeptData(parts);
+  const volumesOf = (pod: Pod) => parts.volumes.of(pod);
+  const stats: StatsSources = { ...parts, workMetrics: meters.metrics, volumesOf };
   return {
-    problems: () => [
+    /** Returns full sentences for `trivet status`. */
+    problems: (): readonly Problem[] => [
       ...diskWarnings().map((text) => problemOf('DiskFull', thisNode, text)),
       ...listedProblems('PodStuck', thisNode, stuck.warnings()),
       ...(csi?.problems() ?? []),
@@ -77,8 +71,9 @@ export function runPods(options: RunPodsOptions): RunningPods {
     ],
     use,
     planned,
-    stats: { ...parts, workMetrics: meters.metrics, volumesOf: (pod) => parts.volumes.of(pod) },
-    stopAll: (limitMilliseconds) => stopPods({ ...parts, pods: parts.allPods(), limitMilliseconds }),
+    stats,
+    /** Ends all containers before the machine shuts down. Abort the signal of `runPods` first. */
+    stopAll: (limitMilliseconds: number) => stopPods({ ...parts, pods: parts.allPods(), limitMilliseconds }),
   };
 }
 

@@ -118,35 +118,7 @@ export interface ObservedNode {
   readonly allocatable: Readonly<Record<string, string>>;
 }
 
-export interface RunningNode {
-  /** Resolves when the node's network runs. Its informers may sync later. */
-  readonly network: Promise<NodeNetwork>;
-  /** The version of the engine, for example `containerd://1.7.24`; '' while it does not answer. */
-  readonly engineVersion: () => string;
-  /** The reason why this node cannot run containers now; '' if it can. */
-  readonly problem: () => string;
-  readonly problems: () => readonly Problem[];
-  /** Whether another machine still runs its pods, although its agent may be offline. */
-  readonly isRunning: (nodeName: string) => boolean;
-  readonly devices: () => CountedResources;
-  readonly deviceDefinitions: () => ReadonlyMap<string, DeviceDefinition>;
-  /** Null until the pods run. */
-  readonly use: () => RunningPods['use'] | null;
-  readonly stats: () => RunningPods['stats'] | null;
-  readonly freezer: PodFreezer;
-  readonly useSiteSource: (source: SiteSource) => void;
-  /** Resolves when the unpacked images will outlast a restart of the machine. */
-  readonly secureImages: () => Promise<void>;
-  readonly localPods: () => LocalPods;
-  readonly volumeDrivers: VolumeDrivers;
-  /** Ends the pods before a planned restart (`pods/planned-stop.ts`). */
-  readonly stopPods: (holdMilliseconds: number) => Promise<void>;
-  /**
-   * Stops the agent's work for containers. The pods keep running, unless the machine is shutting down. In
-   * that case, they get `shutdownMilliseconds` to end.
-   */
-  readonly stop: () => Promise<void>;
-}
+export type RunningNode = ReturnType<typeof startNode>;
 
 interface NodeState {
   readonly copy: LocalCopy;
@@ -176,7 +148,7 @@ const maxObservationMilliseconds = 1_000;
 const selfKey = 'self//';
 const allOnline: Members = { isOnline: () => true, listen: () => {} };
 
-export function startNode(options: NodeOptions): RunningNode {
+export function startNode(options: NodeOptions) {
   const { paths, clock, log } = options;
   mkdirSync(path.dirname(paths.request), { recursive: true });
   writeFileSync(paths.request, '');
@@ -238,9 +210,12 @@ export function startNode(options: NodeOptions): RunningNode {
   };
   void run();
   return {
+    /** Resolves when the node's network runs. Its informers may sync later. */
     network: state.network.promise,
     volumeDrivers: state.volumeDrivers,
+    /** The version of the engine, for example `containerd://1.7.24`; '' while it does not answer. */
     engineVersion: () => state.version,
+    /** The reason why this node cannot run containers now; '' if it can. */
     problem: () => (pods === null && state.guard.failure) || state.problem,
     problems: () => {
       if (pods === null || state.problem === '')
@@ -257,23 +232,31 @@ export function startNode(options: NodeOptions): RunningNode {
         ];
       return [problemOf('NodeNotReady', thisNode, `This node is not ready: ${state.problem}`)];
     },
-    isRunning: (name) =>
+    /** Whether another machine still runs its pods, although its agent may be offline. */
+    isRunning: (name: string) =>
       state.connected?.network.isRunning(name) ?? clock.now() - beganMilliseconds < firstProbeMilliseconds,
-    devices: () => state.devices?.counts() ?? {},
-    deviceDefinitions: () => state.connected?.named.definitions() ?? new Map(),
+    devices: (): CountedResources => state.devices?.counts() ?? {},
+    deviceDefinitions: () => state.connected?.named.definitions() ?? new Map<string, DeviceDefinition>(),
+    /** Null until the pods run. */
     use: () => pods?.use ?? null,
     stats: () => pods?.stats ?? null,
     freezer: state.freezer,
-    useSiteSource: (source) => {
+    useSiteSource: (source: SiteSource) => {
       state.site = source;
     },
+    /** Resolves when the unpacked images will outlast a restart of the machine. */
     secureImages: () => state.guard.secureImages(),
     localPods: (): LocalPods => ({
       engine,
       directories: directoriesOf(paths),
       nowMilliseconds: clock.wallNow,
     }),
-    stopPods: async (holdMilliseconds) => await pods?.planned.stop(holdMilliseconds),
+    /** Ends the pods before a planned restart (`pods/planned-stop.ts`). */
+    stopPods: async (holdMilliseconds: number) => await pods?.planned.stop(holdMilliseconds),
+    /**
+     * Stops the agent's work for containers. The pods keep running, unless the machine is shutting down. In
+     * that case, they get `shutdownMilliseconds` to end.
+     */
     stop: async () => {
       ending.abort();
       const endMilliseconds = clock.now() + finishStartsMilliseconds + shutdownMilliseconds;

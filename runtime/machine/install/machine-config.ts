@@ -46,20 +46,8 @@ function nameOperator(key: string, index: number): { readonly name: string; read
   return { name: index === 0 ? 'operator' : `operator-${index + 1}`, key: key.trim() };
 }
 
-interface ConfigFacts {
-  /** The TCP ports on which the node will listen. */
-  readonly ports: readonly number[];
-  /** 0 for none. The node also works if another program has this port. */
-  readonly metricsPort: number;
-  readonly ranges?: WantedRanges;
-  readonly containers: boolean;
-  readonly isWitness?: boolean;
-  /** Whether the configuration names a cluster. */
-  readonly hasCluster: boolean;
-}
-
 /** Reads the settings that matter for the installation from a valid configuration, and that of a recipe. */
-export function readConfigFacts(text: string, recipeConfig = '{}'): ConfigFacts {
+export function readConfigFacts(text: string, recipeConfig = '{}') {
   const config = mergeOver(parse(recipeConfig), parse(text) ?? {}) as {
     readonly cluster?: { readonly network?: WantedRanges };
     readonly peers?: { readonly port?: number };
@@ -68,11 +56,14 @@ export function readConfigFacts(text: string, recipeConfig = '{}'): ConfigFacts 
   };
   const api = config.api?.enabled === false ? [] : [config.api?.port ?? 6443];
   return {
+    /** The TCP ports on which the node will listen. */
     ports: [config.peers?.port ?? 7443, ...api].filter((port) => port !== 0),
+    /** 0 for none. The node also works if another program has this port. */
     metricsPort: api.length === 0 ? 0 : (config.api?.metricsPort ?? 10_250),
     ...(config.cluster?.network && { ranges: config.cluster.network }),
     containers: config.node?.containers !== 'off' && !config.node?.witness,
     ...(config.node?.witness && { isWitness: true }),
+    /** Whether the configuration names a cluster. */
     hasCluster: config.cluster !== undefined,
   };
 }

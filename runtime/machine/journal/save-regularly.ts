@@ -6,12 +6,7 @@
  * worst case is 300 saves and 14 MB a day.
  */
 
-export interface Saving {
-  /** Saves soon, because something important was logged. */
-  readonly hurry: () => void;
-  /** Saves for the last time. */
-  readonly stop: () => Promise<void>;
-}
+export type Saving = ReturnType<typeof saveRegularly>;
 
 export interface SavingOptions {
   /** Must not reject. */
@@ -35,7 +30,7 @@ const hurryMilliseconds = 5_000;
 const refillMilliseconds = 600_000;
 const maxHurriedSaves = 10;
 
-export function saveRegularly({ save, nowMilliseconds, after }: SavingOptions): Saving {
+export function saveRegularly({ save, nowMilliseconds, after }: SavingOptions) {
   let saving = Promise.resolve();
   let isStopped = false;
   let left = maxHurriedSaves;
@@ -65,7 +60,9 @@ export function saveRegularly({ save, nowMilliseconds, after }: SavingOptions): 
   // Save soon after the start, because earlier messages may say why this process was restarted.
   hurry();
   return {
+    /** Saves soon, because something important was logged. */
     hurry,
+    /** Saves for the last time. */
     stop: async () => {
       isStopped = true;
       cancelRegular();

@@ -14,16 +14,11 @@ export interface BlockingOptions extends NetworkContext {
   readonly blocked: () => readonly Destination[];
 }
 
-export interface Blocking {
-  /** Resolves after the first attempt to write the rules. Pods must not start earlier. */
-  readonly written: Promise<void>;
-  /** Returns full sentences for `trivet status`. */
-  readonly warnings: () => readonly string[];
-}
+export type Blocking = ReturnType<typeof runBlocking>;
 
 const everyMilliseconds = 2_000;
 
-export function runBlocking({ blocked, informers, tables, clock, log, signal }: BlockingOptions): Blocking {
+export function runBlocking({ blocked, informers, tables, clock, log, signal }: BlockingOptions) {
   const nodes = informers.of(resources.nodes);
   const first = Promise.withResolvers<void>();
   let written = '';
@@ -56,7 +51,9 @@ export function runBlocking({ blocked, informers, tables, clock, log, signal }: 
     first.resolve();
   });
   return {
+    /** Resolves after the first attempt to write the rules. Pods must not start earlier. */
     written: first.promise,
+    /** Returns full sentences for `trivet status`. */
     warnings: () => [problem].filter(Boolean),
   };
 }

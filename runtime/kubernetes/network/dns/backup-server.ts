@@ -18,13 +18,7 @@ export interface BackupTransport {
   readonly sendHeartbeat: (address: string) => void;
 }
 
-export interface BackupServer {
-  /** The address of the other node in the pod network. Null if none has answered. */
-  readonly address: () => string | null;
-  readonly listen: (listener: () => void) => void;
-  /** Resolves after the first check. */
-  readonly checked: Promise<void>;
-}
+export type BackupServer = ReturnType<typeof followBackupServer>;
 
 const heartbeatMilliseconds = 1_000;
 const checkMilliseconds = 5_000;
@@ -39,7 +33,7 @@ export function followBackupServer(
   options: NetworkContext,
   isListening: () => boolean,
   transport: BackupTransport = realTransport(options.signal),
-): BackupServer {
+) {
   const { serviceRanges, informers, clock, signal } = options;
   const services = dnsAddressesOf(serviceRanges).filter((address) => isIPv4(address));
   const listeners: (() => void)[] = [];
@@ -69,8 +63,10 @@ export function followBackupServer(
     if (backup !== null && isListening()) for (const service of services) transport.sendHeartbeat(service);
   });
   return {
-    address: () => backup,
-    listen: (listener) => void listeners.push(listener),
+    /** The address of the other node in the pod network. Null if none has answered. */
+    address: (): string | null => backup,
+    listen: (listener: () => void) => void listeners.push(listener),
+    /** Resolves after the first check. */
     checked: checked.promise,
   };
 }

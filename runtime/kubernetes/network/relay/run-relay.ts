@@ -19,13 +19,6 @@ export interface RelayOptions extends NetworkContext {
   readonly probe?: Probe;
 }
 
-export interface Relay {
-  /** The marks of the nodes that the relay reaches, by their names. */
-  readonly marks: () => ReadonlyMap<string, number>;
-  /** Resolves after the first round of probes. */
-  readonly probed: Promise<void>;
-}
-
 const everyMilliseconds = 2_000;
 /** A node counts as reached until it has missed this many probes in a row. */
 const maxMisses = 3;
@@ -33,7 +26,7 @@ const maxMisses = 3;
 const repairMilliseconds = 60_000;
 
 /** @param onChange is called when `marks` has changed */
-export function runRelay(options: RelayOptions, onChange: () => void): Relay {
+export function runRelay(options: RelayOptions, onChange: () => void) {
   const { informers, services, members, clock, log, signal, probe = probeAddress } = options;
   const nodes = informers.of(resources.nodes);
   const needing = new Set<string>();
@@ -75,7 +68,12 @@ export function runRelay(options: RelayOptions, onChange: () => void): Relay {
   // A miss is checked at once, because connections to that node may be lost meanwhile.
   const pause = () => (reached.values().some(({ misses }) => misses > 0) ? 0 : everyMilliseconds);
   void repeat({ clock, log, signal, everyMilliseconds: pause, failure }, round);
-  return { marks, probed: probed.promise };
+  return {
+    /** The marks of the nodes that the relay reaches, by their names. */
+    marks,
+    /** Resolves after the first round of probes. */
+    probed: probed.promise,
+  };
 }
 
 /** The rules come first, because they keep strangers from the link's port. */

@@ -11,33 +11,7 @@ import { type Elements, serviceElements } from './service-elements.ts';
 import { deletion, type ServiceFacts, serviceRules } from './service-rules.ts';
 import { type Frontends, frontendsOf, planCleanup, type UdpRoute, udpRoutesOf } from './udp-routes.ts';
 
-export interface ServiceTable {
-  /**
-   * Replaces all elements of an owner: a Service, or another source of elements such as the list of nodes.
-   */
-  readonly put: (owner: string, elements: Elements) => void;
-  /** @param service null if it was deleted */
-  readonly putService: (
-    key: string,
-    service: Service | null,
-    slices: readonly EndpointSlice[],
-    view: Viewpoint,
-  ) => void;
-  /**
-   * Calls `forget` with the UDP frontends whose connections may be stale. The first call lists all of them,
-   * because senders may have begun before the rules existed. If `forget` rejects, the next call repeats them.
-   */
-  readonly forgetStale: (
-    nodeAddresses: readonly string[],
-    forget: (input: string) => Promise<void>,
-  ) => Promise<void>;
-  /** Makes the next `write` write everything. */
-  readonly forget: () => void;
-  /** Brings the kernel up to date. After a failure, the next call writes everything. */
-  readonly write: (run: (text: string) => Promise<void>) => Promise<void>;
-}
-
-export function openServiceTable(facts: ServiceFacts): ServiceTable {
+export function openServiceTable(facts: ServiceFacts) {
   const { family } = facts;
   const elements = new ElementTable();
   const udpRoutes = new Map<string, readonly UdpRoute[]>();
@@ -54,26 +28,36 @@ export function openServiceTable(facts: ServiceFacts): ServiceTable {
     // has declared the table differently, `nft` fails. Then delete the table first.
     await run(text).catch(() => run(`${deletion(family)}${text}`));
   };
-  const put: ServiceTable['put'] = (owner, wanted) => {
+  const put = (owner: string, wanted: Elements): void => {
     elements.put(owner, wanted);
     const routes = udpRoutesOf(wanted);
     if (routes.length === 0) udpRoutes.delete(owner);
     else udpRoutes.set(owner, routes);
   };
   return {
+    /**
+     * Replaces all elements of an owner: a Service, or another source of elements such as the list of nodes.
+     */
     put,
-    putService: (key, service, slices, view) =>
+    /** @param service null if it was deleted */
+    putService: (key: string, service: Service | null, slices: readonly EndpointSlice[], view: Viewpoint) =>
       put(key, service === null ? new Map() : serviceElements(service, slices, family, view)),
-    forgetStale: async (nodeAddresses, forget) => {
+    /**
+     * Calls `forget` with the UDP frontends whose connections may be stale. The first call lists all of them,
+     * because senders may have begun before the rules existed. If `forget` rejects, the next call repeats them.
+     */
+    forgetStale: async (nodeAddresses: readonly string[], forget: (input: string) => Promise<void>) => {
       const frontends = frontendsOf([...udpRoutes.values()].flat(), nodeAddresses);
       const input = planCleanup(cleaned, frontends);
       if (input !== '') await forget(input);
       cleaned = frontends;
     },
+    /** Makes the next `write` write everything. */
     forget: () => {
       isWritten = false;
     },
-    write: async (run) => {
+    /** Brings the kernel up to date. After a failure, the next call writes everything. */
+    write: async (run: (text: string) => Promise<void>) => {
       const isFirst = !isWritten;
       isWritten = true;
       try {

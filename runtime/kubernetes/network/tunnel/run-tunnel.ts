@@ -31,14 +31,7 @@ const addressesMilliseconds = 5_000;
 const repairMilliseconds = 60_000;
 const peers = 'peers';
 
-export interface RunningTunnel {
-  /** Writes everything again. */
-  readonly repair: () => void;
-  /** 0 until the first plan exists. */
-  readonly mtu: () => number;
-}
-
-export function runTunnel(options: TunnelOptions): RunningTunnel {
+export function runTunnel(options: TunnelOptions) {
   const { tunnel, informers, services, ask, clock, log, signal } = options;
   const nodes = informers.of(resources.nodes);
   const key = openNodeKey(options.keyFile);
@@ -90,7 +83,12 @@ export function runTunnel(options: TunnelOptions): RunningTunnel {
     written = { ...written, settings: '' };
     queue.add(peers);
   };
-  return { repair, mtu: () => mtu };
+  return {
+    /** Writes everything again. */
+    repair,
+    /** 0 until the first plan exists. */
+    mtu: () => mtu,
+  };
 }
 
 /** Has a queue of its own, because writes fail or hang without a quorum, and the tunnel must not wait. */

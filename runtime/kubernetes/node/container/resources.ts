@@ -13,19 +13,6 @@ const minQuota = 1_000;
 const minShares = 2;
 const maxShares = 262_144;
 
-/** The fields of CRI's `LinuxContainerResources`. */
-export interface ContainerResources {
-  readonly cpuPeriod: number;
-  /** 0 for no limit. */
-  readonly cpuQuota: number;
-  readonly cpuShares: number;
-  /** 0 for no limit. */
-  readonly memoryLimitInBytes: number;
-  /** From -1000 to 1000. When memory is short, the kernel first kills processes with high values. */
-  readonly oomScoreAdj: number;
-  readonly unified: Readonly<Record<string, string>>;
-}
-
 export interface Machine {
   readonly memoryBytes: number;
   /** Whether the machine uses only version 2 of cgroups. Build machines often use both versions. */
@@ -44,17 +31,16 @@ export function withPodLimits(spec: PodSpec | undefined, container: Container): 
   };
 }
 
-export function resourcesOf(
-  spec: PodSpec,
-  container: Container,
-  { memoryBytes, hasUnifiedGroups }: Machine,
-): ContainerResources {
+export function resourcesOf(spec: PodSpec, container: Container, { memoryBytes, hasUnifiedGroups }: Machine) {
   const { limits = {}, requests = {} } = withPodLimits(spec, container).resources ?? {};
   return {
     cpuPeriod: quotaPeriod,
+    /** 0 for no limit. */
     cpuQuota: quotaOf(milliOf(limits.cpu)),
     cpuShares: sharesOf(milliOf(requests.cpu ?? limits.cpu)),
+    /** 0 for no limit. */
     memoryLimitInBytes: bytesOf(limits.memory),
+    /** From -1000 to 1000. When memory is short, the kernel first kills processes with high values. */
     oomScoreAdj: oomScoreOf(spec, protectedBytes(spec, container), memoryBytes),
     // Kill all processes of a container that reaches its memory limit. If the kernel killed only one of them,
     // the container would often keep running in a broken state.

@@ -1,15 +1,12 @@
 /** Opens the informers of the node agent and its network, all through the local copy. */
 
 import { messageOf } from '../../../base/message-of.ts';
-import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { Informer } from '../../client/machinery/informer.ts';
-import { type Informers, openInformers } from '../../client/machinery/informers.ts';
+import { openInformers } from '../../client/machinery/informers.ts';
 import { type Resource, resources } from '../../client/object-ref.ts';
-import type { FurtherResources } from '../../network/follow.ts';
 import type { NodeContext } from '../context.ts';
 import type { NodeClients } from '../node-clients.ts';
 import { podsOfNode } from '../run-pods.ts';
-import type { RunPodsOptions } from '../run-pods-options.ts';
 import { completeCopy } from './complete-copy.ts';
 import { furtherResources } from './further-resources.ts';
 import type { LocalCopy } from './local-copy.ts';
@@ -26,13 +23,7 @@ export interface FollowObjectsOptions
   readonly addressDirectory: string;
 }
 
-export interface NodeObjects {
-  readonly forPods: Pick<RunPodsOptions, 'pods' | 'services' | 'endpointSlices' | 'copy' | 'onObserved'>;
-  /** Every resource that the network asks for becomes a part of the copy. */
-  readonly forNetwork: FurtherResources & { readonly pods: Informer<Pod>; readonly informers: Informers };
-}
-
-export function followObjects(options: FollowObjectsOptions): NodeObjects {
+export function followObjects(options: FollowObjectsOptions) {
   const { nodeName, copy, clock, log, signal } = options;
   const context = { clock, random: Math.random, log, signal };
   const ofCluster = openInformers({ ...context, client: options.reader });
@@ -53,6 +44,7 @@ export function followObjects(options: FollowObjectsOptions): NodeObjects {
     .catch((error: unknown) => log.warn({ error: messageOf(error) }, 'pods may get new addresses'));
   return {
     forPods: { pods, services, endpointSlices: slices, copy, onObserved: own.observe },
+    /** Every resource that the network asks for becomes a part of the copy. */
     forNetwork: {
       pods: own.pods,
       informers: { of },

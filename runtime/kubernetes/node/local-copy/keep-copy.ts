@@ -14,14 +14,6 @@ export interface KeepCopyOptions extends Pick<NodeContext, 'clock' | 'log' | 'si
   readonly quorum: Pick<Quorum, 'isLost'>;
 }
 
-export interface KeptCopy {
-  readonly copy: LocalCopy;
-  /** Returns full sentences for `trivet status`. */
-  readonly warnings: () => readonly string[];
-  /** Resolves after the last write, when the signal has aborted. */
-  readonly closed: Promise<void>;
-}
-
 /** Changes are collected for this long, so that a busy node does not write each one. */
 const everyMilliseconds = 1_000;
 /**
@@ -36,7 +28,7 @@ const apiMilliseconds = 90_000;
  */
 const tokensMilliseconds = 12 * 3_600_000;
 
-export function keepCopy(options: KeepCopyOptions): KeptCopy {
+export function keepCopy(options: KeepCopyOptions) {
   const { files, isWanted, quorum, log } = options;
   const copy = new LocalCopy(isWanted() === false ? new Map() : files.load());
   const cause = () => (quorum.isLost ? 'reaches no quorum' : 'still waits for its Kubernetes API');
@@ -67,7 +59,13 @@ export function keepCopy(options: KeepCopyOptions): KeptCopy {
       `This node cannot write its local copy (${problem}), so new pods would not start without a quorum. Free space on the data partition, or replace the disk.`,
     ];
   };
-  return { copy, warnings, closed };
+  return {
+    copy,
+    /** Returns full sentences for `trivet status`. */
+    warnings,
+    /** Resolves after the last write, when the signal has aborted. */
+    closed,
+  };
 }
 
 const withCopy =

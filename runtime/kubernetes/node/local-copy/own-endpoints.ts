@@ -24,18 +24,11 @@ export interface OwnEndpointsOptions
   readonly quorum: Pick<Quorum, 'isLost' | 'listen'>;
 }
 
-export interface OwnEndpoints {
-  readonly pods: Informer<Pod>;
-  readonly slices: Informer<EndpointSlice>;
-  /** Call this with each observation of a pod. */
-  readonly observe: (seen: ObservedPod) => void;
-}
-
 /** After an outage, even slow controllers have updated the endpoints within this time. */
 const catchUpMilliseconds = 60_000;
 const collectMilliseconds = 50;
 
-export function followOwnEndpoints(options: OwnEndpointsOptions): OwnEndpoints {
+export function followOwnEndpoints(options: OwnEndpointsOptions) {
   const { nodeName, pods, services, slices, copy, quorum, clock, signal } = options;
   const views = { pods: informerView(pods), slices: informerView(slices) };
   const observed = new Map<string | undefined, ObservedPod>();
@@ -86,7 +79,8 @@ export function followOwnEndpoints(options: OwnEndpointsOptions): OwnEndpoints {
   });
   return {
     ...views,
-    observe: (seen) => {
+    /** Call this with each observation of a pod. */
+    observe: (seen: ObservedPod) => {
       const { uid, namespace = '', name = '' } = seen.pod.metadata ?? {};
       if (pods.lister.get(namespace, name)?.metadata.uid === uid) observed.set(uid, seen);
       showSoon();

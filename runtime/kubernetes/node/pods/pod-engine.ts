@@ -25,23 +25,14 @@ export interface EngineParts {
   readonly lostPod: Pod | null;
 }
 
-export interface PodEngine {
-  readonly observe: (uid: string) => Promise<EngineParts>;
-  /**
-   * Returns the UIDs of all pods that have sandboxes or containers in the engine. Each UID maps to a string
-   * that changes whenever the state of the pod changes.
-   */
-  readonly all: () => Promise<ReadonlyMap<string, string>>;
-  /** Notes that containerd has answered a start with an error. Such a start never counts as abandoned. */
-  readonly noteFailedStart: (containerId: string) => void;
-}
+export type PodEngine = ReturnType<typeof openPodEngine>;
 
 const nanosecondsPerMillisecond = 1_000_000;
 /** The exit code for containers whose real exit code the engine has lost. */
 const unseenExitCode = 137;
 
 /** @param now monotonic milliseconds */
-export function openPodEngine(client: CriClient, now: () => number): PodEngine {
+export function openPodEngine(client: CriClient, now: () => number) {
   /** The final states of ended containers, and the times at which this agent first saw them. */
   const ended = new Map<
     string,
@@ -61,8 +52,9 @@ export function openPodEngine(client: CriClient, now: () => number): PodEngine {
     return containerOf(status, 0, hasFailed);
   };
   return {
-    noteFailedStart: (id) => void failedStarts.add(id),
-    observe: async (uid) => {
+    /** Notes that containerd has answered a start with an error. Such a start never counts as abandoned. */
+    noteFailedStart: (id: string) => void failedStarts.add(id),
+    observe: async (uid: string): Promise<EngineParts> => {
       const labelSelector = { [podUidLabel]: uid };
       const { items } = await client.listPodSandbox({ filter: { labelSelector } });
       const { containers } = await client.listContainers({ filter: { labelSelector } });
@@ -80,7 +72,11 @@ export function openPodEngine(client: CriClient, now: () => number): PodEngine {
         lostPod: first === undefined ? null : lostPod(first.labels, first.annotations),
       };
     },
-    all: async () => {
+    /**
+     * Returns the UIDs of all pods that have sandboxes or containers in the engine. Each UID maps to a string
+     * that changes whenever the state of the pod changes.
+     */
+    all: async (): Promise<ReadonlyMap<string, string>> => {
       const { items } = await client.listPodSandbox({});
       // A start that fails during the call may be missing from the list.
       const failedBefore = [...failedStarts];

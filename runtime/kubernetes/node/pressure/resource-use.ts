@@ -14,12 +14,9 @@ export interface Consumer {
 }
 
 /** Functions that return a line for each consumer, the largest first. */
-export interface UseReports {
-  readonly disk: () => Promise<string>;
-  readonly memory: () => Promise<string>;
-}
+export type UseReports = ReturnType<typeof useReports>;
 
-export function useReports(options: LargeClaimsOptions): UseReports {
+export function useReports(options: LargeClaimsOptions) {
   return {
     disk: async () => {
       const claims = (await measureClaims(options)).map(({ volume, holder, bytes }) => ({

@@ -39,24 +39,20 @@ export interface GroupDetails {
 }
 
 /** Groups are named by their path, such as `/kubepods/burstable`. */
-export interface Cgroups {
-  /** Returns null if the group does not exist. */
-  readonly use: (group: string) => GroupUse | null;
-  readonly details: (group: string) => GroupDetails;
-  /** Counts the processes of the group itself, without those of its children. */
-  readonly processes: (group: string) => number;
-}
+export type Cgroups = ReturnType<typeof openCgroups>;
 
-export function openCgroups({ read }: SystemFiles): Cgroups {
+export function openCgroups({ read }: SystemFiles) {
   const isUnified = read('/sys/fs/cgroup/cgroup.controllers') !== '';
   const readerOf =
     (group: string): ReadGroup =>
     (file, controller = file.split('.')[0]) =>
       read(`/sys/fs/cgroup${isUnified ? '' : `/${controller}`}${group === '/' ? '' : group}/${file}`);
   return {
-    use: (group) => (isUnified ? readUseV2 : readUseV1)(readerOf(group)),
-    details: (group) => (isUnified ? readDetailsV2 : readDetailsV1)(readerOf(group)),
-    processes: (group) => rowsOf(readerOf(group)('cgroup.procs', 'memory')).length,
+    /** Returns null if the group does not exist. */
+    use: (group: string) => (isUnified ? readUseV2 : readUseV1)(readerOf(group)),
+    details: (group: string) => (isUnified ? readDetailsV2 : readDetailsV1)(readerOf(group)),
+    /** Counts the processes of the group itself, without those of its children. */
+    processes: (group: string) => rowsOf(readerOf(group)('cgroup.procs', 'memory')).length,
   };
 }
 

@@ -16,16 +16,11 @@ export interface Link {
   readonly transmit: Traffic;
 }
 
-export interface Links {
-  /** Without the links of pods, whose names change with each pod. */
-  readonly ofMachine: readonly Link[];
-  /** Empty for a pod in the machine's network. */
-  readonly ofPod: (sandboxId: string) => readonly Link[];
-}
+export type Links = ReturnType<typeof readLinks>;
 
 export const directions = ['receive', 'transmit'] as const;
 
-export function readLinks({ read }: SystemFiles): Links {
+export function readLinks({ read }: SystemFiles) {
   const rows = rowsOf(read('/proc/net/dev').replaceAll(':', ' ')).slice(2);
   const all = rows.map(([name = '', ...counts]) => ({
     name,
@@ -33,9 +28,11 @@ export function readLinks({ read }: SystemFiles): Links {
     transmit: trafficOf(counts.slice(8)),
   }));
   return {
+    /** Without the links of pods, whose names change with each pod. */
     ofMachine: all.filter(({ name }) => name === tunnelNames.current || !isClusterLink(name)),
     // The agent cannot enter a pod's network. But the pod receives what the node's end of its link transmits.
-    ofPod: (sandboxId) => {
+    /** Empty for a pod in the machine's network. */
+    ofPod: (sandboxId: string): readonly Link[] => {
       const peer = linkOf(sandboxId);
       const link = all.find(({ name }) => name === peer);
       return link ? [{ name: 'eth0', receive: link.transmit, transmit: link.receive }] : [];

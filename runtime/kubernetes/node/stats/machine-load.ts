@@ -2,21 +2,9 @@
 import { readDiskSpace } from '../../../base/files/disk-space.ts';
 import { fieldsOf, numberOf, rowsOf, type SystemFiles, systemFiles, ticksPerSecond } from './system-files.ts';
 
-export interface MachineLoad {
-  readonly uptimeSeconds: number;
-  readonly cores: number;
-  /** The work of all cores since the boot. Its growth per second of uptime is the number of busy cores. */
-  readonly cpuSeconds: number;
-  readonly memoryBytes: number;
-  /** All memory that is not available to new programs. */
-  readonly usedMemoryBytes: number;
-  readonly diskBytes: number;
-  readonly usedDiskBytes: number;
-  /** The hottest thermal zone; null if the machine has no sensor. */
-  readonly celsius: number | null;
-}
+export type MachineLoad = ReturnType<typeof readMachineLoad>;
 
-export function readMachineLoad(dataDirectory: string, files = systemFiles): MachineLoad {
+export function readMachineLoad(dataDirectory: string, files = systemFiles) {
   const stat = files.read('/proc/stat');
   const { MemTotal = 0, MemAvailable = 0 } = fieldsOf(files.read('/proc/meminfo'));
   const { sizeBytes, freeBytes } = readDiskSpace(dataDirectory);
@@ -25,11 +13,14 @@ export function readMachineLoad(dataDirectory: string, files = systemFiles): Mac
   return {
     uptimeSeconds: numberOf(files.read('/proc/uptime')) ?? 0,
     cores: stat.match(/^cpu\d/gm)?.length ?? 1,
+    /** The work of all cores since the boot. Its growth per second of uptime is the number of busy cores. */
     cpuSeconds: (user + nice + system + irq + softIrq) / ticksPerSecond,
     memoryBytes: MemTotal,
+    /** All memory that is not available to new programs. */
     usedMemoryBytes: MemTotal - MemAvailable,
     diskBytes: sizeBytes,
     usedDiskBytes: sizeBytes - freeBytes,
+    /** The hottest thermal zone; null if the machine has no sensor. */
     celsius: temperatures.length === 0 ? null : Math.max(...temperatures),
   };
 }

@@ -18,23 +18,7 @@ import type { PodFacts } from './pod-facts.ts';
 import { podGroups } from './pod-groups.ts';
 import type { NodeView, Snapshot } from './snapshot.ts';
 
-export interface ClusterState {
-  /** Always shows the current state. */
-  readonly snapshot: Snapshot;
-  /** @returns whether anything changed that matters to pods */
-  readonly putNode: (node: ApiObject) => boolean;
-  readonly removeNode: (name: string) => void;
-  /**
-   * Adds a pod to the totals of this node, and removes it from the totals of its previous node.
-   * @returns whether anything changed that matters to other pods
-   */
-  readonly putPod: (pod: PodFacts, nodeName: string) => boolean;
-  /** @returns whether the pod was counted */
-  readonly removePod: (uid: string) => boolean;
-  readonly hasPod: (uid: string) => boolean;
-  /** The pods with a lower priority, by the names of their nodes. */
-  readonly podsBelow: (priority: number) => ReadonlyMap<string, readonly PodFacts[]>;
-}
+export type ClusterState = ReturnType<typeof clusterState>;
 
 interface NodeRecord {
   /** Null while there are pods on the node, but no Node object. */
@@ -60,7 +44,7 @@ export function clusterState(listers: {
   readonly classes: Lister<StorageClass>;
   readonly csiNodes: Lister<CSINode>;
   readonly csi?: Snapshot['csi'];
-}): ClusterState {
+}) {
   const nodes = new Map<string, NodeRecord>();
   const pods = new Map<string, Placed>();
   const groups = podGroups();
@@ -98,15 +82,20 @@ export function clusterState(listers: {
     return true;
   };
   return {
-    putNode: (object) => {
+    /** @returns whether anything changed that matters to pods */
+    putNode: (object: ApiObject) => {
       const facts = nodeFacts(object);
       const before = nodes.get(facts.name)?.facts ?? null;
       if (isDeepStrictEqual(before, facts)) return false;
       setFacts(facts.name, facts);
       return true;
     },
-    removeNode: (name) => setFacts(name, null),
-    putPod: (pod, nodeName) => {
+    removeNode: (name: string) => setFacts(name, null),
+    /**
+     * Adds a pod to the totals of this node, and removes it from the totals of its previous node.
+     * @returns whether anything changed that matters to other pods
+     */
+    putPod: (pod: PodFacts, nodeName: string) => {
       const before = pods.get(pod.uid);
       const isSame =
         before?.nodeName === nodeName &&
@@ -123,9 +112,11 @@ export function clusterState(listers: {
       count(recordOf(nodeName), pod, 1);
       return true;
     },
+    /** @returns whether the pod was counted */
     removePod,
-    hasPod: (uid) => pods.has(uid),
-    podsBelow: (priority) => {
+    hasPod: (uid: string) => pods.has(uid),
+    /** The pods with a lower priority, by the names of their nodes. */
+    podsBelow: (priority: number): ReadonlyMap<string, readonly PodFacts[]> => {
       const found = new Map<string, PodFacts[]>();
       for (const { pod, nodeName } of pods.values()) {
         if (pod.priority >= priority) continue;
@@ -135,6 +126,7 @@ export function clusterState(listers: {
       }
       return found;
     },
+    /** Always shows the current state. */
     snapshot: {
       get nodes() {
         known ??= [...nodes.values()].filter(hasFacts);
@@ -157,7 +149,7 @@ export function clusterState(listers: {
       nodesOfClaim: (namespace, name) => new Set(claimUsers.get(`${namespace}/${name}`)?.values()),
       namespaceLabels: (name) => listers.namespaces.get('', name)?.metadata?.labels ?? {},
       namespaces: () => listers.namespaces.all().map(({ metadata }) => metadata.name ?? ''),
-    },
+    } satisfies Snapshot,
   };
 }
 

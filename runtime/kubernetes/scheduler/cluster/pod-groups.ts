@@ -5,19 +5,11 @@
 import type { PodFacts } from './pod-facts.ts';
 import type { PodGroup } from './snapshot.ts';
 
-export interface PodGroups {
-  readonly add: (pod: PodFacts, nodeName: string) => void;
-  readonly remove: (pod: PodFacts, nodeName: string) => void;
-  readonly areSame: (a: PodFacts, b: PodFacts) => boolean;
-  readonly inNamespace: (namespace: string) => Iterable<PodGroup>;
-  readonly withAffinity: () => Iterable<PodGroup>;
-}
-
 interface CountedGroup extends PodGroup {
   readonly countByNode: Map<string, number>;
 }
 
-export function podGroups(): PodGroups {
+export function podGroups() {
   const byNamespace = new Map<string, Map<string, CountedGroup>>();
   const withAffinity = new Set<CountedGroup>();
   const open = (pod: PodFacts): CountedGroup => {
@@ -27,7 +19,7 @@ export function podGroups(): PodGroups {
     return group;
   };
   return {
-    add: (pod, nodeName) => {
+    add: (pod: PodFacts, nodeName: string) => {
       const groups = byNamespace.get(pod.namespace) ?? new Map<string, CountedGroup>();
       byNamespace.set(pod.namespace, groups);
       const key = keyOf(pod);
@@ -35,7 +27,7 @@ export function podGroups(): PodGroups {
       groups.set(key, group);
       group.countByNode.set(nodeName, (group.countByNode.get(nodeName) ?? 0) + 1);
     },
-    remove: (pod, nodeName) => {
+    remove: (pod: PodFacts, nodeName: string) => {
       const groups = byNamespace.get(pod.namespace);
       const key = keyOf(pod);
       const group = groups?.get(key);
@@ -48,9 +40,9 @@ export function podGroups(): PodGroups {
       withAffinity.delete(group);
       if (groups.size === 0) byNamespace.delete(pod.namespace);
     },
-    areSame: (a, b) => a.namespace === b.namespace && keyOf(a) === keyOf(b),
-    inNamespace: (namespace) => byNamespace.get(namespace)?.values() ?? [],
-    withAffinity: () => withAffinity,
+    areSame: (a: PodFacts, b: PodFacts) => a.namespace === b.namespace && keyOf(a) === keyOf(b),
+    inNamespace: (namespace: string): Iterable<PodGroup> => byNamespace.get(namespace)?.values() ?? [],
+    withAffinity: (): Iterable<PodGroup> => withAffinity,
   };
 }
 
