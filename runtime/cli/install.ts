@@ -20,8 +20,7 @@ import type { FirewallMode, FirewallNeeds } from '../machine/install/firewall/en
 import { firewallFiles, readNeeds, saveNeeds } from '../machine/install/firewall/firewall-files.ts';
 import { removeFirewallEntries, updateFirewall } from '../machine/install/firewall/update-firewall.ts';
 import type { HostNeeds } from '../machine/install/host-units.ts';
-import { forgetChoices, readKeptChoices } from '../machine/install/kept-choices.ts';
-import { requireNotOlder } from '../machine/install/kept-version.ts';
+import { forgetChoices, readKeptChoices, requireNotOlder } from '../machine/install/kept-choices.ts';
 import type { Machine } from '../machine/install/machine.ts';
 import { readConfigFacts, writeConfig } from '../machine/install/machine-config.ts';
 import { type MachineFacts, observeMachine } from '../machine/install/observe-machine.ts';

@@ -14,8 +14,7 @@ import type { ClusterView } from '../../components/nodes/members.ts';
 import type { LiveConfig } from '../../config/live-config.ts';
 import { managementPortsOf } from '../../config/management-ports.ts';
 import { managementRules, noManagementRules } from '../../kubernetes/network/boundary/management-rules.ts';
-import { keepRules } from '../../kubernetes/network/keep-rules.ts';
-import { keepTables } from '../../kubernetes/network/kept-tables.ts';
+import { keepRules, keepTables } from '../../kubernetes/network/kept-tables.ts';
 import { installPaths } from '../../machine/install/paths.ts';
 import { parseEndpoint } from '../../peers/address-book.ts';
 

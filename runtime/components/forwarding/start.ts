@@ -9,8 +9,7 @@ import {
   forwardingTable,
   noForwardingRules,
 } from '../../kubernetes/network/boundary/forwarding-rules.ts';
-import { keepRules } from '../../kubernetes/network/keep-rules.ts';
-import { keepTables } from '../../kubernetes/network/kept-tables.ts';
+import { keepRules, keepTables } from '../../kubernetes/network/kept-tables.ts';
 import { installPaths } from '../../machine/install/paths.ts';
 import type { AddonRights, ComponentContext, RunningComponent } from '../component.ts';
 import { whyNoContainers } from '../containers/why-no-containers.ts';

@@ -4,8 +4,7 @@ import { derived } from '../../base/derived.ts';
 import { type AskHelper, askHelper } from '../../base/helper.ts';
 import { poolEntries } from '../../config/addons/address-pool.ts';
 import { addonSettings } from '../../config/addons/list.ts';
-import { keepRules } from '../../kubernetes/network/keep-rules.ts';
-import { keepTables } from '../../kubernetes/network/kept-tables.ts';
+import { keepRules, keepTables } from '../../kubernetes/network/kept-tables.ts';
 import type { ComponentContext } from '../component.ts';
 import { noVisitorRules, visitorRules } from './machine-ports.ts';
 

@@ -7,7 +7,7 @@ import { poolEntries, poolOf } from '../../config/addons/address-pool.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
-import { isShuttingDown } from '../../kubernetes/node/pods/is-shutting-down.ts';
+import { isShuttingDown } from '../../kubernetes/node/pods/stop-pods.ts';
 import type { ComponentContext, NodeServices, RunningComponent, Server } from '../component.ts';
 import { componentClient } from '../runner/rights.ts';
 import { closePorts } from './close-ports.ts';

@@ -5,6 +5,7 @@
 import type { Clock } from '../../base/clock.ts';
 import type { AskHelper } from '../../base/helper.ts';
 import type { Log } from '../../base/logging/log.ts';
+import { messageOf } from '../../base/message-of.ts';
 import { repeat } from '../../base/repeat.ts';
 
 /**
@@ -32,6 +33,13 @@ interface Written {
 }
 
 const everyMilliseconds = 2_000;
+
+interface KeptRulesOptions extends Pick<KeptTablesOptions, 'clock' | 'signal'> {
+  readonly tables: KeptTables;
+}
+
+const writeMilliseconds = 1_000;
+const retryMilliseconds = 5_000;
 
 export function keepTables({ ask, clock, log, signal }: KeptTablesOptions): KeptTables {
   const written = new Map<string, Written>();
@@ -70,4 +78,39 @@ export function keepTables({ ask, clock, log, signal }: KeptTablesOptions): Kept
 
 function readHandles(list: string): ReadonlyMap<string, string> {
   return new Map([...list.matchAll(/^(.*) (\d+)$/gm)].map(([, table = '', handle = '']) => [table, handle]));
+}
+
+/**
+ * Keeps tables whose whole text is written again after each change, and after their loss.
+ * @param wanted returns text that replaces the owner's tables. It is called every second.
+ */
+export function keepRules({ tables, clock, signal }: KeptRulesOptions, owner: string, wanted: () => string) {
+  const [attempted, written] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  let [inKernel, failure] = ['', ''];
+  const send = tables.keep(owner, () => {
+    inKernel = '';
+  });
+  const pause = () => (failure ? retryMilliseconds : writeMilliseconds);
+  void repeat({ clock, signal, everyMilliseconds: pause }, async () => {
+    const rules = wanted();
+    if (rules === inKernel) return;
+    inKernel = rules;
+    failure = await send(rules, tablesIn(rules)).then(() => '', messageOf);
+    if (failure) inKernel = '';
+    else written.resolve();
+    attempted.resolve();
+  });
+  return {
+    /** Resolves after the first attempt to write the rules. */
+    attempted: attempted.promise,
+    /** Resolves when the kernel has got rules for the first time. */
+    written: written.promise,
+    /** Why the latest rules are not in the kernel; '' if they are. */
+    failure: () => failure.replace(/\n.*/s, ''),
+  };
+}
+
+/** Returns the tables that these rules fill. */
+function tablesIn(rules: string): readonly string[] {
+  return rules.match(/(?<=^table ).*(?= \{$)/gm) ?? [];
 }

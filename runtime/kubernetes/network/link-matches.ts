@@ -3,6 +3,7 @@
  * those in a form that it cannot load again. Pure.
  */
 import { relayLink } from '../../base/cluster-network.ts';
+import { type Place, readPlace } from '../../config/boundary-schema.ts';
 
 /** Podman's bridges begin like the links of pods. */
 const [pods, podman] = ['"pod*"', '"podm*"'];
@@ -18,4 +19,18 @@ export function forOutside(tunnel: string, ending: string): string {
   return [`iifname != ${pods} iifname != { "lo", "${tunnel}" }`, `iifname ${podman}`]
     .map((match) => `${match} ${ending}`)
     .join('\n    ');
+}
+
+/**
+ * Conditions for `nft` on the cards and ranges that settings name. Pure.
+ * @param side whether the packet comes from this place, or goes to it
+ */
+export function placeMatch(place: Place | null, side: 'from' | 'to'): string | null {
+  if (place?.kind === 'card') return `${side === 'from' ? 'iifname' : 'oifname'} "${place.name}"`;
+  if (place?.kind !== 'range') return null;
+  return `${place.family === 4 ? 'ip' : 'ip6'} ${side === 'from' ? 'saddr' : 'daddr'} ${place.text}`;
+}
+
+export function sourceMatch(text: string): string | null {
+  return placeMatch(readPlace(text), 'from');
 }

@@ -5,7 +5,6 @@
  */
 
 import { readTunnelName, saveTunnelName, tunnelKeyFile } from '../../base/files/tunnel-files.ts';
-import type { Problem } from '../../base/problems/problem.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { eventRecorder } from '../client/machinery/record-events.ts';
 import { type BlockingOptions, runBlocking } from './blocking/run-blocking.ts';

@@ -4,6 +4,8 @@
  * is left to do. (pkg/kubelet: syncLoop)
  */
 
+import { chmodSync, mkdirSync, statSync } from 'node:fs';
+import type { Log } from '../../base/logging/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { problemOf, thisNode } from '../../base/problems/problem.ts';
@@ -17,19 +19,17 @@ import { resources } from '../client/object-ref.ts';
 import { watchUnkeptData } from './docker/unkept-data.ts';
 import { CriError } from './engine/cri-error.ts';
 import { keepRoom } from './keep-room.ts';
-import { makeLogDirectory } from './logs/log-directory.ts';
+import type { RunPodsOptions } from './pod-parts.ts';
 import { openPodParts, type PodParts } from './pod-parts.ts';
-import { expireTokens } from './pods/expire-tokens.ts';
-import { followEngine } from './pods/follow-engine.ts';
-import { pacer } from './pods/pace.ts';
 import { PlannedStop } from './pods/planned-stop.ts';
+import { followEngine } from './pods/pod-engine.ts';
+import { expireTokens } from './pods/read-sources.ts';
 import { podsWithFiles } from './pods/remove-leftovers.ts';
 import { stopPods } from './pods/stop-pods.ts';
-import type { RunPodsOptions } from './run-pods-options.ts';
 import type { StatsSources } from './stats/pod-records.ts';
 import { isOutage, maxRetryMilliseconds } from './status/status-writer.ts';
 import { StuckPods } from './status/stuck-pods.ts';
-import { syncPod } from './sync-pod.ts';
+import { pacer, syncPod } from './sync-pod.ts';
 
 /**
  * The number of pods that the node processes concurrently. It is higher than a node's maximum number of pods,
@@ -117,4 +117,19 @@ function openPodQueue(options: RunPodsOptions, parts: PodParts, stuck: StuckPods
   });
   for (const uid of [...podsWithFiles(directories), ...(options.csi?.pods() ?? [])]) queue.add(uid);
   return queue;
+}
+
+/**
+ * Creates the directory for the logs of all pods. The node measures its disk before any pod has run. Never
+ * throws, because pods must end on a full disk too.
+ */
+function makeLogDirectory(directory: string, log: Log): void {
+  try {
+    mkdirSync(directory, { recursive: true });
+    // The agent's umask leaves this mode. As with a kubelet, collectors in the agent's group may read logs.
+    const { mode, gid } = statSync(directory);
+    if ((mode & 0o7777) === 0o700 && gid === process.getgid?.()) chmodSync(directory, 0o750);
+  } catch (error) {
+    log.warn({ directory, error: messageOf(error) }, 'the directory for logs could not be created');
+  }
 }

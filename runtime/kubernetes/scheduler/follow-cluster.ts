@@ -3,10 +3,13 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ApiObject, PodObject } from '../api/objects/object-bytes.ts';
 import type { Pod } from '../api/schemas/generated/types/api-core-v1.ts';
 import type { Change, Informer } from '../client/machinery/informer.ts';
+import type { Informers } from '../client/machinery/informers.ts';
 import { hasEnded } from '../client/machinery/pod-state.ts';
-import { keyOf } from '../client/object-ref.ts';
+import { keyOf, resources } from '../client/object-ref.ts';
+import { isExternal } from '../controllers/volumes/external-volumes.ts';
 import type { ClusterState } from './cluster/cluster-state.ts';
 import { podFacts } from './cluster/pod-facts.ts';
+import type { DriverObjects } from './cluster/snapshot.ts';
 import type { FollowedProfiles } from './profiles/follow-profiles.ts';
 import type { Profile } from './profiles/read-profiles.ts';
 import type { SchedulingQueue } from './scheduling-queue.ts';
@@ -96,4 +99,28 @@ export function profileFor(profiles: FollowedProfiles, pod: PodObject): Profile 
  */
 function requirementsOf({ metadata, spec }: ApiObject): readonly unknown[] {
   return [metadata.labels, spec];
+}
+
+/**
+ * Watches the objects of CSI drivers, but only after the cluster has shown a sign of a driver.
+ * @param onChange also called when the first lists are complete
+ */
+export function followDrivers(informers: Informers, onChange: () => void) {
+  let objects: DriverObjects | null = null;
+  let opened: readonly Informer[] = [];
+  const open = (): void => {
+    if (objects !== null) return;
+    const drivers = informers.of(resources.csiDrivers);
+    const capacities = informers.of(resources.csiStorageCapacities);
+    const attachments = informers.of(resources.volumeAttachments);
+    objects = { drivers: drivers.lister, capacities: capacities.lister, attachments: attachments.lister };
+    opened = [drivers, capacities, attachments];
+    void Promise.all(opened.map(({ synced }) => synced)).then(() => {
+      for (const informer of opened) informer.listen(onChange);
+      onChange();
+    });
+  };
+  informers.of(resources.csiNodes).listen(({ next }) => next?.spec?.drivers?.length && open());
+  informers.of(resources.storageClasses).listen(({ next }) => isExternal(next?.provisioner ?? '') && open());
+  return { objects: () => objects, haveSynced: () => opened.every(({ hasSynced }) => hasSynced()) };
 }

@@ -1,18 +1,27 @@
 /** The installer from start to end. It checks the machine and the whole medium before it writes. */
-import { copyFile, readFile } from 'node:fs/promises';
+
+import { existsSync } from 'node:fs';
+import { copyFile, mkdir, readFile, truncate, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { sectorSize } from '../../base/formats/gpt/layout.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { startNext } from './boot-entry.ts';
-import { addConfiguration, findConfiguration } from './boot-partition.ts';
 import type { InstallerHost } from './installer-host.ts';
-import { describeContent, type InstallerManifest, type ListedMachine } from './medium.ts';
+import {
+  describeContent,
+  type InstallerManifest,
+  type ListedMachine,
+  machinesFile,
+  trimFat,
+} from './medium.ts';
 import { type FoundDisk, formatDisks, planInstallation } from './plan-installation.ts';
 import { type SystemOptions, writeSystem } from './write-system.ts';
 
 /** A disk that appears late could be the installed one, or a second match. */
 const quietSeconds = { start: 0, install: 10, refuse: 20 };
 const damaged = 'The stick or CD is damaged. Write it again, or use another one.';
+
+/** The list is not signed, so it must not replace other files, such as the boot loader. */
+const allowedNames = ['trivet.yaml', 'machine.yaml'];
 
 /** @returns whether the machine should restart. Otherwise the reason stays on the screen. */
 export async function runInstaller(host: InstallerHost): Promise<boolean> {
@@ -110,4 +119,52 @@ function withOwnGuids({ partitions }: InstallerManifest['table']): InstallerMani
     diskGuid: crypto.randomUUID(),
     partitions: partitions.map((one) => (one.name === 'esp' ? { ...one, guid: crypto.randomUUID() } : one)),
   };
+}
+
+/**
+ * Makes the firmware start the installed disk, with Debian's efibootmgr. A new entry comes first in the boot
+ * order. It is also named for the next start, because some firmware always prefers a stick. Throws if the
+ * firmware refuses.
+ */
+function startNext({ run }: Pick<InstallerHost, 'run'>, disk: string, loader: string, isNew: boolean): void {
+  const entryIn = (list: string) => /^Boot([0-9A-F]{4})\* Trivet(\t|$)/m.exec(list)?.[1];
+  let entry = entryIn(run('efibootmgr'));
+  // The entry of an earlier installation can name a partition of another size.
+  if (entry && isNew) run('efibootmgr', '--bootnum', entry, '--delete-bootnum');
+  if (!entry || isNew) {
+    const place = ['--disk', disk, '--part', '1', '--loader', `/${loader}`.replaceAll('/', '\\')];
+    entry = entryIn(run('efibootmgr', '--create', '--label', 'Trivet', ...place));
+  }
+  if (!entry) throw new Error('the new entry is missing');
+  run('efibootmgr', '--bootnext', entry);
+}
+
+/**
+ * Finds the machine's configuration on the medium, and adds it to a copy of the boot partition. Returns null
+ * if the medium has a list without this machine.
+ */
+async function findConfiguration(host: InstallerHost): Promise<ListedMachine['files'] | null> {
+  const file = path.join(host.paths.medium, machinesFile);
+  if (!existsSync(file)) return {};
+  const own = host.readSerial();
+  const machines = JSON.parse(await readFile(file, 'utf8')) as readonly ListedMachine[];
+  return machines.find(({ serial }) => serial === null || serial === own)?.files ?? null;
+}
+
+/** @param copy a file with the used part of a boot partition of `sizeBytes`. */
+async function addConfiguration(
+  { paths, run }: InstallerHost,
+  copy: string,
+  sizeBytes: number,
+  files: ListedMachine['files'],
+): Promise<void> {
+  const names = allowedNames.filter((name) => name in files);
+  if (names.length === 0) return;
+  const directory = path.join(paths.work, 'boot');
+  await mkdir(directory);
+  await truncate(copy, sizeBytes);
+  run('mount', '-t', 'vfat', '-o', 'loop', copy, directory);
+  for (const name of names) await writeFile(path.join(directory, name), files[name]!);
+  run('umount', directory);
+  await trimFat(copy);
 }

@@ -1,7 +1,7 @@
 import { appendFileSync, renameSync } from 'node:fs';
 import t from 'tap';
 import { followContainers } from './follow-containers.ts';
-import { formatSyslog } from './syslog-message.ts';
+import { formatSyslog } from './syslog-forwarder.ts';
 
 t.test('followContainers follows a rotation, bounds a flood, and continues at its cursor', async (t) => {
   const directory = t.testdir({ 'shop_till-1_uid': { app: {} } });

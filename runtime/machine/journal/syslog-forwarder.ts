@@ -2,6 +2,8 @@
  * Sends the journal to a syslog server. The journal itself is the queue: it has a fixed size, and never waits
  * for a reader. The forwarder keeps only a cursor, and reads nothing while the server is away.
  */
+
+import { StringDecoder } from 'node:string_decoder';
 import { backoff } from '../../base/backoff.ts';
 import { readFile, writeFile } from '../../base/host/async-files.ts';
 import { os } from '../../base/host/system.ts';
@@ -11,7 +13,6 @@ import type { SyslogSettings } from '../../config/syslog-schema.ts';
 import { countBetween, followJournal, type JournalEntry } from './follow-journal.ts';
 import { cursorPattern } from './read-journal.ts';
 import { connectSyslog, type SyslogConnection } from './syslog-connection.ts';
-import { formatSyslog } from './syslog-message.ts';
 
 export interface ForwarderOptions {
   readonly settings: SyslogSettings;
@@ -34,6 +35,11 @@ export interface ForwarderOptions {
 const maxRetryMilliseconds = 30_000;
 /** At most 500 messages a second, so that a backlog leaves the agent's thread time for its other work. */
 const burst = { messages: 50, pauseMilliseconds: 100 };
+
+const daemonFacility = 3;
+const infoSeverity = 6;
+/** The journal gives all lines of the agent the same priority. Their level is in the text. */
+const agentSeverities: Readonly<Record<string, number>> = { warning: 4, error: 3, fatal: 2 };
 
 export class SyslogForwarder {
   readonly #options: Required<ForwarderOptions>;
@@ -115,4 +121,44 @@ function lossNotices(
   if (lost === 0) return [];
   const text = `trivet: warning: ${lost} messages left the journal before they could be sent`;
   return [{ __CURSOR, __REALTIME_TIMESTAMP, SYSLOG_IDENTIFIER: 'trivet', MESSAGE: text }];
+}
+
+/**
+ * Formats an entry of the journal as a syslog message (RFC 5424, section 6). Pure. Returns one line without
+ * its end. A longer message is cut between two characters.
+ */
+export function formatSyslog(entry: JournalEntry, hostName: string, maxBytes: number): string {
+  const text = textOf(entry.MESSAGE).slice(0, maxBytes).trimEnd();
+  const level = /^trivet: (warning|error|fatal): /.exec(text)?.[1] ?? '';
+  const severity = agentSeverities[level] ?? numberUpTo(7, entry.PRIORITY) ?? infoSeverity;
+  const facility = numberUpTo(23, entry.SYSLOG_FACILITY) ?? daemonFacility;
+  const line = [
+    `<${facility * 8 + severity}>1`,
+    new Date(Number(entry.__REALTIME_TIMESTAMP) / 1000).toJSON() ?? '-',
+    headerField(hostName, 255),
+    headerField(entry.SYSLOG_IDENTIFIER ?? entry._COMM, 48),
+    headerField(entry._PID, 128),
+    '- -',
+    // A line break would begin another message. rsyslog escapes control characters in the same way.
+    text.replace(/\p{Cc}/gu, (character) => `#${character.charCodeAt(0).toString(8).padStart(3, '0')}`),
+  ].join(' ');
+  return new StringDecoder().write(Buffer.from(line).subarray(0, maxBytes));
+}
+
+function textOf(field: unknown): string {
+  if (!Array.isArray(field)) return typeof field === 'string' ? field : '';
+  return typeof field[0] === 'number' ? Buffer.from(field).toString() : textOf(field[0]);
+}
+
+function numberUpTo(max: number, field: unknown): number | null {
+  const value = Number.parseInt(textOf(field), 10);
+  return value >= 0 && value <= max ? value : null;
+}
+
+function headerField(field: unknown, maxLength: number): string {
+  return (
+    textOf(field)
+      .slice(0, maxLength)
+      .replace(/[^!-~]/g, '_') || '-'
+  );
 }

@@ -7,8 +7,7 @@ import tls from 'node:tls';
 import t, { type Test } from 'tap';
 import { until } from '../../testing/until.ts';
 import { connectSyslog } from './syslog-connection.ts';
-import { SyslogForwarder } from './syslog-forwarder.ts';
-import { formatSyslog } from './syslog-message.ts';
+import { formatSyslog, SyslogForwarder } from './syslog-forwarder.ts';
 
 const entryOf = (number: number, MESSAGE: unknown = `message ${number}`) => ({
   __CURSOR: `s=a;i=${number}`,

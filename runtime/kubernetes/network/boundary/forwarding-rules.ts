@@ -3,9 +3,8 @@
  * no data of the cluster. `services/service-rules.ts` closes the cluster IPs. Pure.
  */
 import { type ForwardingException, readPlace } from '../../../config/boundary-schema.ts';
-import { fromPod, toPod } from '../link-matches.ts';
+import { fromPod, placeMatch, sourceMatch, toPod } from '../link-matches.ts';
 import { routedMark } from '../node-network.ts';
-import { placeMatch, sourceMatch } from './place-matches.ts';
 
 /** An image's `forwarding.nft` creates this table at boot. */
 export const forwardingTable = 'inet trivet-forwarding';

@@ -1,7 +1,6 @@
 /** The rules for the setting `node.managementFrom`, as text for `nft`. Pure. */
 import { byFamily } from '../addresses.ts';
-import { fromPod } from '../link-matches.ts';
-import { sourceMatch } from './place-matches.ts';
+import { fromPod, sourceMatch } from '../link-matches.ts';
 
 const table = 'inet trivet-management';
 

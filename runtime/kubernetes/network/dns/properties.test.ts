@@ -5,7 +5,7 @@ import t from 'tap';
 import { fc } from '../../../testing/fast-check.ts';
 import { answerFrom } from './answer-questions.ts';
 import type { ClusterNames } from './cluster-names.ts';
-import { agedCopy, findTimes } from './time-to-live.ts';
+import { agedCopy, findTimes } from './upstream.ts';
 
 const ports = [{ name: 'sql', port: 5432 }];
 const endpoints = Array.from({ length: 40 }, (_, number) => ({ addresses: [`10.42.1.${number}`] }));

@@ -1,7 +1,7 @@
 /** Runs the cluster's DNS server on this node. It answers from local data, and needs no other node. */
 
 import { backoff } from '../../../base/backoff.ts';
-import { pause } from '../../../base/clock.ts';
+import { type MonotonicClock, pause } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { resources } from '../../client/object-ref.ts';
 import { normalAddress, normalRange } from '../addresses.ts';
@@ -13,10 +13,11 @@ import type { ServiceIndex } from '../service-index.ts';
 import { serviceNetworks } from '../service-networks.ts';
 import { type AnswerQuestion, answerFrom } from './answer-questions.ts';
 import type { ClusterNames } from './cluster-names.ts';
+import type { AnswerDevice } from './devices/answer-devices.ts';
 import { type DnsSocket, serveDns } from './dns-server.ts';
 import { followNameServers, type NameServer } from './machine-dns.ts';
-import { openUpstream } from './upstream.ts';
-import { withDevices } from './with-devices.ts';
+import { readQuestion } from './message.ts';
+import { openUpstream, type Upstream } from './upstream.ts';
 
 export interface DnsOptions extends Omit<NetworkContext, 'tables'>, Pick<ClusterNames, 'siteNames'> {
   /** If the list is empty, the server opens its sockets itself. */
@@ -39,6 +40,9 @@ const ownSockets: readonly DnsSocket[] = [
   { protocol: 'udp', address: dnsListener, port: dnsPort },
   { protocol: 'tcp', address: dnsListener, port: dnsPort },
 ];
+
+/** Only one label, so that longer names with a search domain such as `corp.local` never wait for a device. */
+const deviceName = /^[a-z0-9][a-z0-9_-]*\.local$/;
 
 export function runDns(options: DnsOptions): void {
   const { sockets, serviceRanges, clock, signal, services } = options;
@@ -159,4 +163,19 @@ function endpointsOf(key: string, index: ServiceIndex): readonly string[] {
 
 function normalTexts(texts: readonly string[]): readonly string[] {
   return texts.flatMap((text) => normalAddress(text)?.text ?? []);
+}
+
+/** Adds the `.local` names of the site's devices to the names outside of the cluster. */
+export function withDevices(servers: Upstream, clock: MonotonicClock): Upstream {
+  let loaded: Promise<AnswerDevice> | undefined;
+  return {
+    ask: async (message, isTcp) => {
+      const askServers = () => servers.ask(message, isTcp);
+      const question = readQuestion(message);
+      if (typeof question !== 'object' || !question?.isInternet || !deviceName.test(question.name))
+        return askServers();
+      loaded ??= import('./devices/answer-devices.ts').then(({ answerDevices }) => answerDevices(clock));
+      return (await loaded)(question, askServers);
+    },
+  };
 }

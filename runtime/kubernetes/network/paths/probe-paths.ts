@@ -3,7 +3,7 @@
  * are IPv4 packets on a link that every firewall takes for a pod's. So they need no pod and no container
  * image.
  */
-import { keyAnnotation, probeLinks } from '../../../base/cluster-network.ts';
+import { keyAnnotation, probeLinks, tunnelPort } from '../../../base/cluster-network.ts';
 import { readTextIfPresent } from '../../../base/files/durable.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { type Problem, problemOf, thisNode } from '../../../base/problems/problem.ts';
@@ -15,7 +15,6 @@ import { addressInRange } from '../addresses.ts';
 import type { NetworkContext } from '../context.ts';
 import { recordTypes, writeQuestion } from '../dns/message.ts';
 import { addressOf, probePort } from '../node-probes.ts';
-import { type Block, explainBlock, type Path } from './explain-block.ts';
 import { synPacket, udpPacket } from './packets.ts';
 
 export interface PathOptions
@@ -48,6 +47,17 @@ const tracing = `${noTracing}table ip trivet-trace {
   chain to-probe { type filter hook output priority -390; oifname "${probeLinks.node}" meta nftrace set 1; }
 }
 `;
+
+type Path = { readonly kind: 'dns' | 'pod' } | { readonly kind: 'node'; readonly name: string };
+
+interface Block {
+  readonly path: Path;
+  /** The place in nftables at which the probe was dropped; null if it was lost elsewhere. */
+  readonly rule: { readonly table: string; readonly chain: string } | null;
+  readonly isForwarding: boolean;
+}
+
+const command = 'On that machine, "sudo trivet firewall" lists the entries that Trivet needs.';
 
 export function probePaths(options: PathOptions): { readonly problems: () => readonly Problem[] } {
   const { podRanges, clock, log, signal, repair, everyMilliseconds = 20_000 } = options;
@@ -172,4 +182,26 @@ function runsPods(node: NodeObject): boolean {
 
 async function readForwarding(): Promise<boolean> {
   return readTextIfPresent('/proc/sys/net/ipv4/ip_forward')?.trim() !== '0';
+}
+
+/** Says what blocks a path of pods, and how to open it. Pure. */
+function explainBlock(block: Block): { readonly title: string; readonly advice: string } {
+  const { path } = block;
+  const target =
+    path.kind === 'node'
+      ? `the node ${path.name}`
+      : { dns: 'the cluster’s DNS', pod: 'each other' }[path.kind];
+  return { title: `The pods of this node cannot reach ${target}.`, advice: adviceFor(block) };
+}
+
+function adviceFor({ path, rule, isForwarding }: Block): string {
+  if (rule?.table.includes(' trivet-'))
+    return `Trivet's own table ${rule.table} drops their packets (chain ${rule.chain}). If this lasts, restart the machine, and report it with a support bundle.`;
+  if (rule !== null)
+    return `The machine's firewall drops their packets, in the chain ${rule.chain} of the table ${rule.table}. Allow them there. ${command}`;
+  if (path.kind !== 'dns' && !isForwarding)
+    return 'A program has switched off forwarding. Remove net.ipv4.ip_forward=0 from the machine’s sysctl settings, and set it to 1.';
+  if (path.kind === 'node')
+    return `Allow UDP port ${tunnelPort} between the two machines, and check the firewall of ${path.name}. ${command}`;
+  return `No rule of nftables drops their packets. If the machine uses iptables-legacy, allow them there. ${command}`;
 }

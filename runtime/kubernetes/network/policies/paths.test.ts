@@ -8,7 +8,7 @@ import { object, startLab } from '../testing/lab.ts';
 import { type Machine, whyNoMachines } from '../testing/machines.ts';
 import { linkOf, systemPeers } from './peers.ts';
 import { planPolicies } from './plan-policies.ts';
-import { PolicyTable } from './policy-table.ts';
+import { PolicyTable } from './run-policies.ts';
 import { startProber } from './testing/prober.ts';
 
 t.setTimeout(300_000);

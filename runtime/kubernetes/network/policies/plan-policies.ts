@@ -8,8 +8,8 @@ import type {
   NetworkPolicyPeer,
   NetworkPolicyPort,
 } from '../../api/schemas/generated/types/api-networking-v1.ts';
-import { type Family, normalRange } from '../addresses.ts';
-import { baseChains, type NodeFacts } from './base-chains.ts';
+import { type Address, type Family, normalRange } from '../addresses.ts';
+import { dnsListener, dnsPort, toIngressMark } from '../node-network.ts';
 import { type KnownPeers, matches, PeerSets } from './peer-sets.ts';
 import type { LocalPeer, Peer } from './peers.ts';
 import { type Chain, nameOf, noRules, type Ruleset } from './ruleset.ts';
@@ -35,6 +35,19 @@ interface RuleContext {
 
 /** By number, because `nft` looks names up in a file that a machine may lack. */
 const protocols: Readonly<Record<string, number>> = { TCP: 6, UDP: 17, SCTP: 132 };
+
+interface NodeFacts {
+  /** The IPv4 address to which pods send DNS questions. */
+  readonly dnsAddress: string | null;
+  /** The addresses of this node's ingress, one for each family of its pods. */
+  readonly ingressSources: readonly Address[];
+}
+
+const known = 'ct state established,related accept';
+const hairpin = 'iifname . oifname @hairpins accept';
+const toIngress = `ct mark ${toIngressMark}`;
+const egress = 'iifname vmap @egress';
+const ingress = 'oifname vmap @ingress';
 
 export function planPolicies(observed: ObservedPolicies): PolicyPlan {
   const sets = new PeerSets(observed);
@@ -150,4 +163,35 @@ function portMatches(ports: readonly NetworkPolicyPort[], context: RuleContext):
       ),
     ];
   });
+}
+
+/**
+ * The chains that lead new connections to the maps `egress` and `ingress`. Each direction has base chains of
+ * its own, so a packet that the sender's policies accept still meets those of the receiver. Pure.
+ */
+function baseChains({ dnsAddress, ingressSources }: NodeFacts): Readonly<Record<string, Chain>> {
+  const ifDns = (rule: string) => (dnsAddress === null ? [] : [`meta l4proto { tcp, udp } ${rule}`]);
+  const toBackup = ifDns(`ct original ip daddr ${dnsAddress} ct original proto-dst 53 accept`);
+  const toServer = ifDns(`ip daddr ${dnsListener} th dport ${dnsPort} accept`);
+  return {
+    // Questions are checked before `dns-rules.ts` replaces their destination, and not again afterwards.
+    'to-dns': {
+      hook: 'prerouting priority -310',
+      rules: ifDns(`ip daddr ${dnsAddress} th dport 53 ${egress}`),
+    },
+    // The same holds for connections to the addresses of the ingress.
+    'to-ingress': { hook: 'prerouting priority -105', rules: [known, `${toIngress} ${egress}`] },
+    'to-node': { hook: 'input priority 0', rules: [known, ...toServer, `${toIngress} accept`, egress] },
+    'from-pod': {
+      hook: 'forward priority 0',
+      rules: [known, hairpin, ...toBackup, `${toIngress} accept`, egress],
+    },
+    'to-pod': { hook: 'forward priority 1', rules: [known, hairpin, ingress] },
+    // The node's other connections, such as probes, always pass. The hook `output` would not know the link of
+    // a connection through a Service.
+    'from-ingress': {
+      hook: 'postrouting priority 0',
+      rules: [known, ...ingressSources.map(({ family, text }) => `${family} saddr ${text} ${ingress}`)],
+    },
+  };
 }

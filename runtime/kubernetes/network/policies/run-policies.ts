@@ -1,15 +1,16 @@
 /** Keeps the kernel's rules in step with the NetworkPolicies, and holds new pods back until they are. */
 import { pause } from '../../../base/clock.ts';
+import { HelperError } from '../../../base/helper.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { within, withTimeLimit } from '../../../base/within.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { openWorkQueue, type WorkQueue } from '../../client/machinery/work-queue.ts';
 import type { NetworkContext } from '../context.ts';
+import type { WriteRules } from '../kept-tables.ts';
 import { networkPolicies, type ObserverOptions, PolicyObserver } from './observe-policies.ts';
 import { identityOf, linkOf, type Sandbox } from './peers.ts';
 import { isolates, planPolicies } from './plan-policies.ts';
-import { PolicyTable } from './policy-table.ts';
-import { noRules } from './ruleset.ts';
+import { changesText, deletion, noRules, type Ruleset, table } from './ruleset.ts';
 
 export interface PoliciesOptions
   extends ObserverOptions,
@@ -136,5 +137,39 @@ export class Policies {
     if (plan !== null) this.#observer.recordPods(plan.usedPods);
     await this.#table.write(plan ?? noRules);
     return observed?.local.flatMap(({ links }) => links) ?? [];
+  }
+}
+
+/** Writes plans to the kernel's table, and remembers its content. Await each call before the next one. */
+export class PolicyTable {
+  readonly #send: WriteRules;
+  /** Null if the content is unknown. */
+  #written: Ruleset | null = null;
+
+  constructor(send: WriteRules) {
+    this.#send = send;
+  }
+
+  get hasRules(): boolean {
+    return this.#written?.chains.size !== 0;
+  }
+
+  /** If this rejects, the previous rules stay in force. */
+  async write(next: Ruleset): Promise<void> {
+    const input = changesText(this.#written, next);
+    if (input === '') return;
+    this.#written = null;
+    const tables = next.chains.size === 0 ? [] : [table];
+    await this.#send(input, tables).catch((error: unknown) => {
+      if (!(error instanceof HelperError) || error.code !== 'EIO') throw error;
+      // Another program or version has changed the table.
+      return this.#send(deletion + changesText(null, next), tables);
+    });
+    this.#written = next;
+  }
+
+  /** Makes the next `write` write everything. */
+  forget(): void {
+    this.#written = null;
   }
 }

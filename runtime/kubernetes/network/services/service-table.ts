@@ -4,12 +4,14 @@
  */
 import type { Service } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { EndpointSlice } from '../../api/schemas/generated/types/api-discovery-v1.ts';
+import type { Family } from '../addresses.ts';
 import type { Viewpoint } from './choose-endpoints.ts';
-import { ElementTable } from './element-table.ts';
-import { changesText } from './element-text.ts';
+import { type ElementChanges, ElementTable } from './element-table.ts';
 import { type Elements, serviceElements } from './service-elements.ts';
-import { deletion, type ServiceFacts, serviceRules } from './service-rules.ts';
+import { deletion, rememberingChain, type ServiceFacts, serviceRules, table } from './service-rules.ts';
 import { type Frontends, frontendsOf, planCleanup, type UdpRoute, udpRoutesOf } from './udp-routes.ts';
+
+const rememberingPattern = /^goto remember-(\d+)$/;
 
 export function openServiceTable(facts: ServiceFacts) {
   const { family } = facts;
@@ -70,4 +72,51 @@ export function openServiceTable(facts: ServiceFacts) {
       }
     },
   };
+}
+
+/**
+ * Writes changes of elements as commands for `nft`. Pure.
+ * @param chains the session affinity times (in seconds) that already have a `rememberingChain`. This function
+ * adds new times to the set.
+ */
+function changesText(family: Family, { removed, added }: ElementChanges, chains: Set<number>): string {
+  return [
+    missingChains(family, added, chains),
+    commands('delete', family, Map.groupBy(removed, setOf), (element) => keyOf(element)),
+    commands('add', family, Map.groupBy(added.keys(), setOf), (element) => {
+      const value = added.get(element);
+      return value === '' ? keyOf(element) : `${keyOf(element)} : ${value}`;
+    }),
+  ].join('');
+}
+
+function missingChains(family: Family, added: Elements, chains: Set<number>): string {
+  const wanted = new Set(
+    [...added.values()].map((value) => Number(rememberingPattern.exec(value)?.[1] ?? 0)),
+  );
+  const missing = [...wanted].filter((seconds) => seconds > 0 && !chains.has(seconds));
+  for (const seconds of missing) chains.add(seconds);
+  return missing.map((seconds) => rememberingChain(family, seconds)).join('');
+}
+
+function commands(
+  verb: string,
+  family: Family,
+  bySet: ReadonlyMap<string, readonly string[]>,
+  write: (element: string) => string,
+): string {
+  return [...bySet]
+    .map(
+      ([set, elements]) =>
+        `${verb} element ${family} ${table} ${set} { ${elements.map(write).join(', ')} }\n`,
+    )
+    .join('');
+}
+
+function setOf(element: string): string {
+  return element.slice(0, element.indexOf(' '));
+}
+
+function keyOf(element: string): string {
+  return element.slice(element.indexOf(' ') + 1);
 }

@@ -4,7 +4,7 @@ import { until } from '../../../testing/until.ts';
 import { refIn, resources } from '../../client/object-ref.ts';
 import { linkOf } from '../policies/peers.ts';
 import { planPolicies } from '../policies/plan-policies.ts';
-import { PolicyTable } from '../policies/policy-table.ts';
+import { PolicyTable } from '../policies/run-policies.ts';
 import { object, startLab } from '../testing/lab.ts';
 import { whyNoMachines } from '../testing/machines.ts';
 

@@ -9,12 +9,11 @@ import { readFlag } from '../../apiserver/request/flags.ts';
 import type { CriClient } from '../engine/cri-client.ts';
 import { type CriMessage, cri } from '../engine/cri-messages.ts';
 import { openStream, type StreamRequest } from '../engine/streams.ts';
-import { streamLog } from '../logs/stream-log.ts';
+import { type LogOptions, streamLog } from '../logs/stream-log.ts';
 import { reportedStatus } from '../plan/observed.ts';
 import { podUidLabel } from '../pods/labels.ts';
 import { logPath, type PodDirectories, podPathsOf } from '../pods/paths.ts';
 import { chooseContainer } from './choose-container.ts';
-import { readLogOptions } from './log-options.ts';
 
 export interface LocalPods {
   readonly engine: CriClient;
@@ -163,4 +162,32 @@ async function connect(
   });
   const more = local.connect === undefined ? {} : { connect: local.connect };
   return await openStream({ url, method, headers, streams, hold, ...more });
+}
+
+/**
+ * Reads the options of `kubectl logs` from a request's query. (pkg/apis/core/validation: PodLogOptions) Pure.
+ * @throws ApiError (400) that names the invalid option and the valid values
+ */
+function readLogOptions(query: URLSearchParams, nowMilliseconds: number): LogOptions {
+  const numberAt = (name: string, smallest: number): number | null => {
+    const text = query.get(name);
+    if (text === null || text === '') return null;
+    const number = Number(text);
+    if (Number.isInteger(number) && number >= smallest) return number;
+    throw new ApiError('BadRequest', `${name}=${text}: must be a whole number of at least ${smallest}`);
+  };
+  const seconds = numberAt('sinceSeconds', 1);
+  const time = query.get('sinceTime') ?? '';
+  if (time !== '' && seconds !== null)
+    throw new ApiError('BadRequest', 'at most one of sinceTime or sinceSeconds may be specified');
+  if (time !== '' && Number.isNaN(Date.parse(time)))
+    throw new ApiError('BadRequest', `sinceTime=${time}: must be a time such as 2026-01-01T00:00:00Z`);
+  return {
+    follow: readFlag(query, 'follow'),
+    timestamps: readFlag(query, 'timestamps'),
+    tailLines: numberAt('tailLines', 0),
+    limitBytes: numberAt('limitBytes', 1),
+    sinceMilliseconds:
+      time !== '' ? Date.parse(time) : seconds === null ? null : nowMilliseconds - seconds * 1000,
+  };
 }

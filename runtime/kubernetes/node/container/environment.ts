@@ -3,6 +3,7 @@
  * later variable replaces an earlier one with the same name. (pkg/kubelet: makeEnvironmentVariables) Pure.
  */
 
+import { isIPv6 } from 'node:net';
 import { dockerRulesOf } from '../../api/docker-rules.ts';
 import type {
   ConfigMap,
@@ -17,7 +18,6 @@ import { ConfigError } from './config-error.ts';
 import { fieldValue, type PodContext, resourceValue } from './downward-api.ts';
 import { expand, TextBudget } from './expansion.ts';
 import { withPodLimits } from './resources.ts';
-import { serviceVariables } from './service-variables.ts';
 
 /** The objects from which the values of variables are read. */
 export interface PodSources {
@@ -130,4 +130,55 @@ function textsOf({ data = {} }: ConfigMap | Secret, decode: (text: string) => st
     keys: () => Object.keys(data),
     get: (key) => (Object.hasOwn(data, key) ? decode(data[key]!) : undefined),
   };
+}
+
+/**
+ * The environment variables with the addresses of the services in a container's namespace, such as
+ * `WEB_SERVICE_HOST` and `WEB_PORT`. (pkg/kubelet/envvars) Pure.
+ * @param hasLinks whether to include all services of the namespace. `default/kubernetes` is always included.
+ */
+function serviceVariables(
+  services: readonly Service[],
+  namespace: string,
+  hasLinks: boolean,
+): ReadonlyMap<string, string> {
+  const isApiServer = ({ metadata }: Service): boolean =>
+    metadata?.namespace === 'default' && metadata.name === 'kubernetes';
+  const own = services.filter(
+    (one) => hasLinks && one.metadata?.namespace === namespace && !isApiServer(one),
+  );
+  return new Map([...services.filter(isApiServer), ...own].flatMap(variablesOf));
+}
+
+function variablesOf({ metadata, spec = {} }: Service): readonly (readonly [string, string])[] {
+  const { clusterIP = '', ports = [] } = spec;
+  const [first] = ports;
+  if (clusterIP === '' || clusterIP === 'None' || first === undefined) return [];
+  const prefix = variableName(metadata?.name ?? '');
+  const host = isIPv6(clusterIP) ? `[${clusterIP}]` : clusterIP;
+  const urlOf = ({ protocol = 'TCP', port }: typeof first): string =>
+    `${protocol.toLowerCase()}://${host}:${port}`;
+  const named = ports
+    .filter(({ name = '' }) => name !== '')
+    .map(({ name = '', port }) => [`${prefix}_SERVICE_PORT_${variableName(name)}`, String(port)] as const);
+  return [
+    [`${prefix}_SERVICE_HOST`, clusterIP],
+    [`${prefix}_SERVICE_PORT`, String(first.port)],
+    ...named,
+    [`${prefix}_PORT`, urlOf(first)],
+    ...ports.flatMap((each) => {
+      const { protocol = 'TCP', port } = each;
+      const start = `${prefix}_PORT_${port}_${protocol}`;
+      return [
+        [start, urlOf(each)],
+        [`${start}_PROTO`, protocol.toLowerCase()],
+        [`${start}_PORT`, String(port)],
+        [`${start}_ADDR`, clusterIP],
+      ] as const;
+    }),
+  ];
+}
+
+function variableName(text: string): string {
+  return text.toUpperCase().replaceAll('-', '_');
 }

@@ -1,5 +1,6 @@
 /** Connects the parts of CSI on a node, and releases the volumes of pods that have ended. */
 
+import { type Clock, timeOf } from '../../../base/clock.ts';
 import { type Problem, problemOf, thisNode } from '../../../base/problems/problem.ts';
 import type { PersistentVolume, Volume } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { ApiError } from '../../api/status.ts';
@@ -11,15 +12,18 @@ import { eventTeller } from '../events.ts';
 import { podPathsOf } from '../pods/paths.ts';
 import { PodTokens } from '../pods/read-sources.ts';
 import { Semaphore } from '../pods/semaphore.ts';
+import type { FsStats } from '../stats/fs-stats.ts';
+import { SlowReadings } from '../stats/slow-readings.ts';
 import type { ProvidedVolume, VolumeContext } from '../volumes/volume-context.ts';
 import { Chores } from './chores.ts';
+import { csiMethods, usageUnits } from './csi-api.ts';
+import type { Driver } from './driver.ts';
 import { Drivers } from './drivers.ts';
-import { measureVolume } from './measure-volume.ts';
 import { MountPaths } from './mount-paths.ts';
 import { Mounts } from './mounts.ts';
 import { reportDrivers, reportVolumes } from './node-objects.ts';
 import type { CsiOptions } from './options.ts';
-import { planVolume } from './plan-volume.ts';
+import { type CsiVolume, planVolume } from './plan-volume.ts';
 import { type CsiParts, PodVolume } from './pod-volume.ts';
 import { type MountRecord, MountRecords } from './records.ts';
 import { VolumeLocks } from './volume-locks.ts';
@@ -28,6 +32,8 @@ import { waitBriefly } from './waiting.ts';
 /** The Node and the CSINode can be deleted, or restored from a backup. */
 const everyMilliseconds = 30_000;
 const maxProblems = 5;
+
+const byDriver = new WeakMap<Driver, SlowReadings<FsStats>>();
 
 export class NodeCsi {
   readonly #parts: CsiParts;
@@ -186,4 +192,32 @@ export class NodeCsi {
         spec?.csi?.driver === driver && spec.csi.volumeHandle === handle && !metadata.deletionTimestamp,
     );
   }
+}
+
+/** Asks drivers how full their volumes are. A driver that hangs delays only its own measurements. */
+async function measureVolume(
+  driver: Driver | null,
+  { source, target }: CsiVolume,
+  clock: Clock,
+): Promise<FsStats | null> {
+  if (!driver?.features.has('stats')) return null;
+  const readings = byDriver.get(driver) ?? new SlowReadings<FsStats>(clock.now);
+  byDriver.set(driver, readings);
+  return await readings.get(source.volumeHandle, async () => {
+    const request = { volumeId: source.volumeHandle, path: driver.pathOf(target) };
+    const { usage } = await driver.call(csiMethods.stats, request);
+    const bytes = usage.find(({ unit }) => unit === usageUnits.bytes);
+    const inodes = usage.find(({ unit }) => unit === usageUnits.inodes);
+    if (bytes === undefined) throw new Error('the driver does not know the size');
+    return {
+      time: timeOf(clock.wallNow()),
+      // For a block device, drivers give only the total. It must not look full.
+      availableBytes: bytes.available + bytes.used === 0 ? bytes.total : bytes.available,
+      capacityBytes: bytes.total,
+      usedBytes: bytes.used,
+      inodesFree: inodes?.available ?? 0,
+      inodes: inodes?.total ?? 0,
+      inodesUsed: inodes?.used ?? 0,
+    };
+  });
 }

@@ -4,13 +4,18 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import type { CSINodeDriver } from '../../api/schemas/generated/types/api-storage-v1.ts';
 import { ApiError } from '../../api/status.ts';
 import { resources } from '../../client/object-ref.ts';
 import { managedAnnotation, volumeNameOf } from '../../controllers/csi/demands.ts';
+import { isOutOfService } from '../../controllers/pods/plan-pod-end.ts';
+import { reaches } from '../../controllers/volumes/find-volume.ts';
+import { VolumeNotReady } from '../volumes/volume-driver.ts';
 import type { Driver } from './driver.ts';
 import type { Drivers } from './drivers.ts';
 import type { CsiOptions } from './options.ts';
+import type { CsiVolume } from './plan-volume.ts';
 import type { MountRecords } from './records.ts';
 
 const idsAnnotation = 'csi.volume.kubernetes.io/nodeid';
@@ -106,4 +111,23 @@ function entryOf({ name, info: { nodeId, maxVolumes, topology } }: Driver): CSIN
 
 function textOf({ name, nodeID, topologyKeys, allocatable }: CSINodeDriver): string {
   return JSON.stringify([name, nodeID, topologyKeys ?? [], allocatable?.count]);
+}
+
+/**
+ * Keeps a disk without attachments from being mounted on two nodes. The scheduler is not enough: a pod has
+ * ended, and is replaced, before its node has unmounted the disk.
+ * @throws VolumeNotReady
+ */
+export async function requireFreeDisk({ master, nodeName }: CsiOptions, volume: CsiVolume): Promise<void> {
+  for (const node of (await master.list({ ...resources.nodes, namespace: '' })).items) {
+    const { name = '', labels = {} } = node.metadata;
+    if (name === nodeName || !node.status?.volumesInUse?.includes(volume.uniqueName)) continue;
+    // Such a machine has no mounts, and does not correct its list.
+    if (isOutOfService(node)) continue;
+    // The built-in disks of two machines can have the same handle.
+    if (reaches({ name, labels }, volume.persistent as ApiObject))
+      throw new VolumeNotReady(
+        `the node ${name} has not unmounted this disk yet. If it is lost, switch it off and run "kubectl taint node ${name} node.kubernetes.io/out-of-service:NoExecute"`,
+      );
+  }
 }

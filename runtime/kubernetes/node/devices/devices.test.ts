@@ -7,7 +7,7 @@ import { until } from '../../../testing/until.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { whyNoContainers } from '../engine/testing/engine.ts';
 import { openNode } from '../testing/open-node.ts';
-import { makeKubeletDirectories } from './kubelet-directories.ts';
+import { makeKubeletDirectories } from '../volumes/kubelet-layout.ts';
 import { NodeDevices } from './node-devices.ts';
 import { planDevices } from './plan-devices.ts';
 import { registerAt, resource, servePlugin } from './testing/serve-plugin.ts';

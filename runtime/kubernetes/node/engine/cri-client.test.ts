@@ -2,7 +2,7 @@ import { Buffer } from 'node:buffer';
 import { once } from 'node:events';
 import t, { type Test } from 'tap';
 import { until } from '../../../testing/until.ts';
-import type { ContainerEvent, ContainerNews } from './container-events.ts';
+import type { ContainerEvent, ContainerNews } from './cri-client.ts';
 import { openCriClient } from './cri-client.ts';
 import { cri } from './cri-messages.ts';
 import { type Engine, isExited, readLog, startEngine, startPod, whyNoContainers } from './testing/engine.ts';

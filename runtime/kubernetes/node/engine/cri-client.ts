@@ -4,7 +4,8 @@
  * Calls that stop or remove something can be repeated. `runPodSandbox` and `createContainer` cannot be
  * repeated safely, because containerd refuses a name that is already in use.
  */
-import { type ContainerNews, followContainers } from './container-events.ts';
+
+import { sleep } from '../../../base/host/time.ts';
 import { CriError } from './cri-error.ts';
 import { type CriDraft, type CriMessage, criMethod } from './cri-messages.ts';
 import { type CallOptions, GrpcSocket, type Method } from './grpc-socket.ts';
@@ -71,6 +72,25 @@ const limits: { readonly [M in MethodName]?: (request: Request<M>) => number | n
   pullImage: () => null,
 };
 
+export type ContainerEvent = CriMessage<'ContainerEventResponse'>;
+
+export type ContainerNews =
+  | { readonly kind: 'event'; readonly event: ContainerEvent }
+  /**
+   * Events may have been lost, so the caller must list all containers. `followContainers` also yields this
+   * value first.
+   *
+   * The caller should also list all containers at regular intervals. If the agent restarts while containerd
+   * keeps running, containerd sends the next event to the old agent's connection, and this event is lost
+   * (containerd issue 7318).
+   */
+  | { readonly kind: 'interrupted' };
+
+const method = criMethod('RuntimeService/GetContainerEvents', 'GetEventsRequest', 'ContainerEventResponse');
+
+const connectMilliseconds = 1_000;
+const pauseMilliseconds = 100;
+
 /**
  * @param socket the path of containerd's unix socket. The first call connects to it.
  * @param helper with it, the start of a container goes on if this process is killed.
@@ -117,4 +137,28 @@ export function openCriClient(socket: string, helper?: RelayingHelper): CriClien
 function methodOf(service: string, name: MethodName): Method<object, unknown> {
   const method = `${name[0]!.toUpperCase()}${name.slice(1)}` as Capitalize<MethodName>;
   return criMethod(`${service}/${method}`, `${method}Request`, `${method}Response`);
+}
+
+/**
+ * Follows containerd's events about containers. containerd queues its events, so the caller also receives
+ * events that happened before the call. Ends only when `signal` is aborted. If the connection breaks, waits
+ * for containerd and continues.
+ */
+async function* followContainers(
+  connection: GrpcSocket,
+  signal: AbortSignal,
+): AsyncGenerator<ContainerNews, void, undefined> {
+  while (!signal.aborted) {
+    if (await connection.isConnected(connectMilliseconds)) {
+      try {
+        yield { kind: 'interrupted' };
+        for await (const event of connection.responses(method, {}, { signal }))
+          yield { kind: 'event', event };
+      } catch {
+        // Ignore the error, because the caller's next call to containerd will report it.
+      }
+    }
+    // Without this pause, the loop would use a whole CPU while containerd refuses connections or calls.
+    await sleep(pauseMilliseconds, undefined, { signal }).catch(() => {});
+  }
 }

@@ -21,8 +21,7 @@ import { findOffers } from './find-offers.ts';
 import type { LastImages } from './last-images.ts';
 import { PullQueue, type PullTicket } from './pull-queue.ts';
 import type { OfferedImage, PreparedPull, SiteSource } from './site-source.ts';
-import { untilDiskFull } from './until-disk-full.ts';
-import { isSilent, patienceSeconds, watchPull } from './watch-pull.ts';
+import { isSilent, patienceSeconds, untilDiskFull, watchPull } from './watch-pull.ts';
 
 export type Image = CriMessage<'Image'>;
 

@@ -1,5 +1,6 @@
 /** Reports the progress of a running pull, and notices when it stalls. */
 import { type Clock, pause } from '../../../base/clock.ts';
+import { readDiskSpace } from '../../../base/files/disk-space.ts';
 import type { PullProgress } from '../engine/pull-progress.ts';
 import type { PodEvent } from '../events.ts';
 
@@ -18,6 +19,8 @@ const stepSeconds = 5;
 const stallSeconds = 20;
 /** The pause between reports doubles up to this limit, because a pod can have only a few events in a row. */
 const maxReportSeconds = 600;
+
+const checkMilliseconds = 250;
 
 export async function watchPull({
   image,
@@ -66,4 +69,24 @@ export async function isSilent({
     if (now?.bytes === bytes && (now.isDownloading || bytes === 0)) return true;
     bytes = now?.bytes ?? bytes;
   }
+}
+
+/**
+ * Ends pulls on a full disk, because containerd may write into the datastore's reserve. Returns a signal that
+ * is aborted, with a sentence as its reason, if the disk is full before `done`.
+ */
+export function untilDiskFull(isFull: () => boolean, clock: Clock, done: AbortSignal): AbortSignal {
+  const full = new AbortController();
+  const watch = async (): Promise<void> => {
+    while (!done.aborted && !isFull()) await pause(clock, checkMilliseconds, done);
+    if (!done.aborted) full.abort('the node\'s disk is full: its "trivet status" says what fills it');
+  };
+  // If the disk cannot be measured, the pull continues.
+  watch().catch(() => {});
+  return full.signal;
+}
+
+export function isFullForPods(directory: string): boolean {
+  const { freeBytes, reservedBytes } = readDiskSpace(directory);
+  return freeBytes === reservedBytes;
 }

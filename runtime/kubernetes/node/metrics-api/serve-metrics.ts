@@ -2,10 +2,13 @@
  * Answers authorized requests for NodeMetrics and PodMetrics. It asks only the nodes that a request concerns.
  */
 
+import { timeOf } from '../../../base/clock.ts';
 import { timeoutSignal } from '../../../base/host/time.ts';
 import { sharedResults } from '../../../base/shared-results.ts';
 import { within } from '../../../base/within.ts';
 import type { ApiObject, PodObject } from '../../api/objects/object-bytes.ts';
+import { sumInNanos, writeQuantity } from '../../api/quantities.ts';
+import type { NodeMetrics, PodMetrics } from '../../api/schemas/generated/types/metrics-v1beta1.ts';
 import type { JsonObject } from '../../api/schemas/protobuf/json-value.ts';
 import type { Registry } from '../../api/schemas/registry.ts';
 import { ApiError } from '../../api/status.ts';
@@ -13,11 +16,11 @@ import { metadataOnly, writeAnswer } from '../../apiserver/handlers/answer.ts';
 import type { HttpAnswer, HttpRequest } from '../../apiserver/http/exchange.ts';
 import { type AnswerForm, chooseForm } from '../../apiserver/request/accept.ts';
 import type { RequestInfo, ResourceRequest } from '../../apiserver/request/request-info.ts';
+import { column, name, printer, text } from '../../apiserver/tables/printer.ts';
 import { includedObjects, makeTable } from '../../apiserver/tables/table.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { pathOf, resources } from '../../client/object-ref.ts';
-import { describeNode, describePod, metricsPrinter, metricsVersion } from './objects.ts';
-import { type NodeUsage, nodeUsageSchema } from './usage.ts';
+import { type NodeUsage, nodeUsageSchema, type Usage } from './usage.ts';
 
 export interface MetricsApiOptions {
   readonly registry: Registry;
@@ -32,6 +35,31 @@ export interface MetricsApiOptions {
 const reuseMilliseconds = 3_000;
 
 export type MetricsHandler = (request: HttpRequest, authorized: RequestInfo) => Promise<HttpAnswer>;
+
+/** Returns null if the node has not measured the object. */
+type Describe = (object: ApiObject, report: NodeUsage) => ApiObject | null;
+
+const metricsVersion = 'metrics.k8s.io/v1beta1';
+
+/**
+ * The objects NodeMetrics and PodMetrics, and their tables. (k8s.io/metrics/pkg/apis/metrics/v1beta1) Pure.
+ */
+const describeNode: Describe = (node, report) =>
+  report.node && { ...headOf('NodeMetrics', node, report, [report.node]), usage: quantitiesOf(report.node) };
+
+const describePod: Describe = (pod, report) => {
+  const all = report.pods[pod.metadata.uid ?? ''];
+  if (all === undefined) return null;
+  const containers = all.map((one) => ({ name: one.name, usage: quantitiesOf(one) }));
+  return { ...headOf('PodMetrics', pod, report, all), containers };
+};
+
+const metricsPrinter = printer([
+  name,
+  column('cpu', (object) => writeQuantity(totalOf(object, 'cpu')), { format: 'quantity' }),
+  column('memory', (object) => `${totalOf(object, 'memory') / 10n ** 9n / 1024n}Ki`, { format: 'quantity' }),
+  text('Window', 'window'),
+]);
 
 export function metricsHandler(options: MetricsApiOptions): MetricsHandler {
   const share = sharedResults<NodeUsage | null>(() => reuseMilliseconds);
@@ -121,4 +149,36 @@ function documentOf(
   if (verb === 'get') return shown[0];
   const kind = as ?? (resource === 'nodes' ? 'NodeMetricsList' : 'PodMetricsList');
   return { kind, apiVersion: as === null ? metricsVersion : 'meta.k8s.io/v1', metadata: {}, items: shown };
+}
+
+function headOf(
+  kind: string,
+  { metadata }: ApiObject,
+  report: NodeUsage,
+  parts: readonly Usage[],
+): ApiObject {
+  const { name = '', namespace, labels } = metadata;
+  const timestamp = timeOf(report.timeMilliseconds);
+  return {
+    kind,
+    apiVersion: metricsVersion,
+    metadata: {
+      name,
+      ...(namespace && { namespace }),
+      creationTimestamp: timestamp,
+      ...(labels && { labels }),
+    },
+    timestamp,
+    window: `${Math.min(...parts.map((one) => one.windowMilliseconds)) / 1000}s`,
+  };
+}
+
+/** Always in these units, because some clients know no others. */
+function quantitiesOf({ nanocores, memoryBytes }: Usage) {
+  return { cpu: nanocores === 0 ? '0' : `${nanocores}n`, memory: `${Math.round(memoryBytes / 1024)}Ki` };
+}
+
+function totalOf(object: unknown, resource: string): bigint {
+  const { usage, containers = [] } = object as Partial<NodeMetrics> & Pick<Partial<PodMetrics>, 'containers'>;
+  return sumInNanos([{ usage }, ...containers].map((one) => one.usage?.[resource] ?? ''));
 }

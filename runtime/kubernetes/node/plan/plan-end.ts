@@ -4,7 +4,7 @@
  * finally its object in the API are removed. Otherwise only its volumes are removed: the ended containers
  * stay, so that their logs can still be read. Pure.
  */
-import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { Container, Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { isSidecar, type ObservedContainer, type ObservedPod, roleOf } from './observed.ts';
 import { isFinal } from './phase.ts';
 
@@ -34,6 +34,10 @@ export type EndAction =
   | { readonly kind: 'removeFiles' }
   /** Deletes the pod from the API, because nothing of it is left on the node. */
   | { readonly kind: 'removeObject' };
+
+const defaultSeconds = 30;
+/** The next device that is plugged in may get the same numbers, which this container could still open. */
+const maxSecondsWithoutDevice = 5;
 
 export function planEnd(seen: ObservedPod): readonly EndAction[] {
   const running = seen.containers.filter(({ state }) => state === 'running');
@@ -99,4 +103,20 @@ function endsOf(running: readonly ObservedContainer[], pod: Pod): readonly EndAc
     cause: 'podEnds',
     mustRestart: false,
   }));
+}
+
+/** Decides how long a container may take to end before it is killed. Pure. */
+export function graceSecondsOf(
+  { pod: { metadata, spec }, probes, end }: ObservedPod,
+  container: Container | null,
+  { containerId, cause }: Extract<EndAction, { readonly kind: 'endContainer' }>,
+): number {
+  if (cause === 'allRestart') return 0;
+  const ofDeletion = cause === 'podEnds' ? metadata?.deletionGracePeriodSeconds : undefined;
+  if (cause === 'podEnds' && end?.graceSeconds != null) return end.graceSeconds;
+  const { livenessProbe, startupProbe } = container ?? {};
+  const probe = probes.get(containerId)?.started === false ? startupProbe : livenessProbe;
+  const ofProbe = cause === 'probeFailed' ? probe?.terminationGracePeriodSeconds : undefined;
+  const seconds = Number(ofDeletion ?? ofProbe ?? spec?.terminationGracePeriodSeconds ?? defaultSeconds);
+  return cause === 'deviceLost' ? Math.min(seconds, maxSecondsWithoutDevice) : seconds;
 }

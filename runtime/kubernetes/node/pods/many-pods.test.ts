@@ -2,8 +2,8 @@ import t from 'tap';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { CriClient } from '../engine/cri-client.ts';
 import { cri } from '../engine/cri-messages.ts';
+import { pacer } from '../sync-pod.ts';
 import { podUidLabel } from './labels.ts';
-import { pacer } from './pace.ts';
 import { Semaphore } from './semaphore.ts';
 import { groupAnnotation, ShimGroups } from './shim-groups.ts';
 

@@ -2,17 +2,29 @@
  * Observes one pod of this node: its object in the API, its containers, and the results of probes and hooks.
  */
 
-import { existsSync } from 'node:fs';
-import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { existsSync, fstatSync, readSync } from 'node:fs';
+import path from 'node:path';
+import { openScoped } from '../../../base/files/scoped-file.ts';
+import { orNull } from '../../../base/or-null.ts';
+import type { Container, Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { isAskedToRestart } from '../../api/service-commands.ts';
 import { isFinishedRun } from '../docker/finished-runs.ts';
-import { addressOf, allContainersOf, type ObservedPod } from '../plan/observed.ts';
+import { textOfLog } from '../logs/log-line.ts';
+import { addressOf, allContainersOf, type ObservedContainer, type ObservedPod } from '../plan/observed.ts';
 import type { PodParts } from '../pod-parts.ts';
 import { isPublished } from '../volumes/kubelet-layout.ts';
 import { showsObjects } from '../volumes/source-names.ts';
-import { podPathsOf } from './paths.ts';
+import { logPath, type PodPaths, podPathsOf } from './paths.ts';
 import { endByShutdown } from './stop-pods.ts';
-import { terminationMessage } from './termination-message.ts';
+
+const maxMessage = 4_096;
+const maxLogEnd = 2_048;
+const maxLogLines = 80;
+/**
+ * The number of bytes to read from the log. This is more than `maxLogEnd`, because each line of the log
+ * also contains a timestamp.
+ */
+const readLogBytes = 16 * 1024;
 
 /** Returns null if the pod exists neither in the API nor in the container engine. */
 export async function observePod(parts: PodParts, uid: string): Promise<ObservedPod | null> {
@@ -79,4 +91,36 @@ function refreshInMilliseconds({ sources, tokens, volumes }: PodParts, pod: Pod)
   if (!volumes.knows(pod.metadata?.uid ?? '')) return 0;
   if (!(pod.spec?.volumes ?? []).some(showsObjects)) return null;
   return sources.isStale(pod) ? 0 : tokens.renewInMilliseconds(pod.metadata?.uid ?? '');
+}
+
+/**
+ * Reads the termination message of a container, which says why it ended. With the policy
+ * `FallbackToLogsOnError`, a failed container without a message gets the end of its log instead.
+ * (pkg/kubelet/kuberuntime: getTerminationMessage) Returns the engine's own message if the container has
+ * written none.
+ */
+function terminationMessage(
+  { exitCode, message, name, restarts }: ObservedContainer,
+  container: Container | undefined,
+  paths: PodPaths,
+): string {
+  const written = readEnd(paths.terminationMessage(name, restarts), maxMessage);
+  if (written !== '') return written;
+  if (message !== '' || exitCode === 0 || container?.terminationMessagePolicy !== 'FallbackToLogsOnError')
+    return message;
+  const log = readEnd(path.join(paths.logs, logPath(name, restarts)), readLogBytes);
+  const lines = textOfLog(log).split('\n');
+  return Buffer.from(lines.slice(-maxLogLines - 1).join('\n'))
+    .subarray(-maxLogEnd)
+    .toString();
+}
+
+/** Reads the end of a file. Returns '' if there is no such file. */
+function readEnd(file: string, bytes: number): string {
+  using opened = orNull(() => openScoped(file, 'r'));
+  if (opened === null) return '';
+  const { size } = fstatSync(opened.descriptor);
+  const buffer = Buffer.alloc(Math.min(size, bytes));
+  const length = readSync(opened.descriptor, buffer, 0, buffer.length, size - buffer.length);
+  return buffer.toString('utf8', 0, length);
 }

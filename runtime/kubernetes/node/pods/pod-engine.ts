@@ -1,14 +1,15 @@
 /** Observes the sandboxes and containers of pods in the container engine. */
 
 import os from 'node:os';
+import { repeat } from '../../../base/repeat.ts';
 import { deviceResourcePrefix } from '../../../config/devices-schema.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { NodeContext } from '../context.ts';
 import type { CriClient } from '../engine/cri-client.ts';
 import { CriError } from '../engine/cri-error.ts';
 import { type CriMessage, cri } from '../engine/cri-messages.ts';
 import { lingerSeconds } from '../engine/lasting-connection.ts';
 import type { ObservedContainer, ObservedSandbox } from '../plan/observed.ts';
-import { isAbandonedStart } from './abandoned-start.ts';
 import {
   fixedAmountsAnnotation,
   lostPod,
@@ -30,6 +31,17 @@ export type PodEngine = ReturnType<typeof openPodEngine>;
 const nanosecondsPerMillisecond = 1_000_000;
 /** The exit code for containers whose real exit code the engine has lost. */
 const unseenExitCode = 137;
+
+/** containerd kills a shim that is just starting, and then reports only that signal. */
+const beforeProgram =
+  /^failed to (create|wait for) containerd task.*(context canceled|failed to start shim: .*signal: killed)/s;
+
+interface FollowEngineOptions extends Pick<NodeContext, 'engine' | 'onChange' | 'clock' | 'signal'> {
+  readonly podEngine: PodEngine;
+}
+
+/** The engine may lose events, so all pods are also compared with their earlier state at this interval. */
+const compareMilliseconds = 30_000;
 
 /** @param now monotonic milliseconds */
 export function openPodEngine(client: CriClient, now: () => number) {
@@ -163,4 +175,38 @@ function containerOf(
     wantedImage: status.annotations[wantedImageAnnotation] ?? '',
     ...(devices.length > 0 && { devices: new Map(devices) }),
   };
+}
+
+/**
+ * Recognizes a start that containerd has given up because the agent has gone away. Pure. True only if the
+ * container's program has not run, so that the start can simply be repeated.
+ */
+export function isAbandonedStart(message: string): boolean {
+  return beforeProgram.test(message);
+}
+
+/**
+ * Finds out which pods have changed in the container engine. Calls `onChange` for each pod whose sandboxes or
+ * containers have changed.
+ */
+export async function followEngine(options: FollowEngineOptions): Promise<void> {
+  const { engine, podEngine, onChange, clock, signal } = options;
+  let before = new Map<string, string>();
+  const compare = async (): Promise<void> => {
+    const now = await podEngine.all().catch(() => before);
+    for (const uid of new Set([...before.keys(), ...now.keys()]))
+      if (before.get(uid) !== now.get(uid)) onChange(uid);
+    before = new Map(now);
+  };
+  void repeat({ clock, signal, everyMilliseconds: compareMilliseconds, waitsFirst: true }, compare);
+  for await (const news of engine.containerNews(signal)) {
+    if (news.kind === 'interrupted') await compare();
+    else {
+      const uid = news.event.podSandboxStatus?.labels[podUidLabel];
+      if (uid === undefined) continue;
+      // The next comparison must know this pod, because a repair may take it out of the engine.
+      before.set(uid, '');
+      onChange(uid);
+    }
+  }
 }

@@ -3,8 +3,7 @@ import { fakeClock } from '../../../testing/fake-clock.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { ApiError } from '../../api/status.ts';
 import type { ApiClient } from '../../client/api-client.ts';
-import { expireTokens } from './expire-tokens.ts';
-import { PodTokens } from './read-sources.ts';
+import { expireTokens, PodTokens } from './read-sources.ts';
 
 t.test('PodTokens renews a token before it expires, and at least once a day', async (t) => {
   const clock = fakeClock();

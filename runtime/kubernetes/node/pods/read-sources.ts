@@ -1,9 +1,14 @@
 /** Reads the ConfigMaps, Secrets and tokens that a pod's containers and volumes need. */
+
+import { repeat } from '../../../base/repeat.ts';
 import type { ConfigMap, Pod, Secret, Service } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { readToken } from '../../apiserver/authentication/jwt.ts';
 import { isNamespaceTerminating, nullIfMissing } from '../../client/answers.ts';
 import type { ApiClient } from '../../client/api-client.ts';
+import { followClockSteps } from '../../client/machinery/clock-steps.ts';
 import { resources } from '../../client/object-ref.ts';
 import { ConfigError } from '../container/config-error.ts';
+import type { NodeContext } from '../context.ts';
 import type { FileSources, TokenProjection } from '../volumes/plan-files.ts';
 import { namesInVariables, namesInVolumes } from '../volumes/source-names.ts';
 
@@ -24,6 +29,14 @@ interface KnownToken {
 interface TokenGrant {
   readonly expirationSeconds?: number | bigint;
 }
+
+interface ExpireTokensOptions extends Pick<NodeContext, 'onChange' | 'clock' | 'signal'> {
+  readonly tokens: PodTokens;
+  /** The IDs of the keys whose tokens the API accepts. Default: keys never change. */
+  readonly keyIds?: (() => readonly string[]) | undefined;
+}
+
+const everyMilliseconds = 5_000;
 
 /** Requests tokens for pods, and keeps them until they must be renewed. */
 export class PodTokens {
@@ -150,4 +163,25 @@ function keyOf({ audience = '', path }: TokenProjection): string {
 /** A namespace that is being deleted issues no tokens. Its service accounts will soon be missing too. */
 function ignoreMissing(error: unknown): null {
   return isNamespaceTerminating(error) ? null : nullIfMissing(error);
+}
+
+/**
+ * Renews the tokens of pods early: when the clock is set, and when the cluster drops the key that signed
+ * them. Resolves when `signal` is aborted.
+ */
+export async function expireTokens({
+  tokens,
+  keyIds,
+  onChange,
+  clock,
+  signal,
+}: ExpireTokensOptions): Promise<void> {
+  const expire = (matches: (token: string) => boolean): void => {
+    for (const uid of tokens.expire(matches)) onChange(uid);
+  };
+  void followClockSteps(clock, signal, () => expire(() => true));
+  if (keyIds === undefined) return;
+  await repeat({ clock, signal, everyMilliseconds }, () =>
+    expire((token) => !keyIds().includes(readToken(token)?.keyId ?? '')),
+  );
 }

@@ -1,20 +1,29 @@
 /** Sets up the volumes of a pod, and then starts its sandbox in a cgroup with the pod's limits. */
 import { chmodSync, mkdirSync } from 'node:fs';
 import { messageOf } from '../../../base/message-of.ts';
-import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { dockerRulesOf } from '../../api/docker-rules.ts';
+import type { Pod, PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { resources } from '../../client/object-ref.ts';
-import { readMachineDns } from '../../network/dns/machine-dns.ts';
+import { type DnsSettings, readMachineDns } from '../../network/dns/machine-dns.ts';
 import { podDns } from '../../network/dns/pod-dns.ts';
+import { dottedSysctl } from '../admission/refuse-pod.ts';
 import { ConfigError } from '../container/config-error.ts';
-import { groupsFor } from '../container/pod-groups.ts';
+import { cgroupOf, groupsFor } from '../container/pod-groups.ts';
 import { withProcessLimits } from '../container/process-limits.ts';
+import { namespacesOf, supplementalGroupsOf } from '../container/security.ts';
+import { resolverSysctls } from '../docker/resolver.ts';
 import type { CriDraft } from '../engine/cri-messages.ts';
+import { cri } from '../engine/cri-messages.ts';
+import { allContainersOf, type ObservedSandbox } from '../plan/observed.ts';
 import type { PodParts } from '../pod-parts.ts';
-import { maxHostname, wantedHostname } from './hosts-file.ts';
+import { hostnamesOf, maxHostname, wantedHostname } from './hosts-file.ts';
+import { graceAnnotation, labelsOfPod } from './labels.ts';
 import { podPathsOf } from './paths.ts';
-import { type SandboxIdentity, sandboxConfig } from './sandbox-config.ts';
+import { groupAnnotation } from './shim-groups.ts';
 import { StartError } from './start-error.ts';
+
+type SandboxIdentity = Pick<ObservedSandbox, 'attempt' | 'shimGroup'>;
 
 /** @throws StartError */
 export async function startSandbox(parts: PodParts, pod: Pod, attempt: number): Promise<void> {
@@ -66,4 +75,46 @@ async function handlerOf(api: ApiClient, { spec }: Pod): Promise<string> {
   const name = spec?.runtimeClassName ?? '';
   if (name === '') return '';
   return String((await api.get({ ...resources.runtimeClasses, namespace: '', name })).handler);
+}
+
+/** Creates the configuration of a pod's sandbox for the container engine. (pkg/kubelet/kuberuntime) Pure. */
+function sandboxConfig(
+  pod: Pod,
+  { attempt, shimGroup }: SandboxIdentity,
+  logDirectory: string,
+  dnsConfig: DnsSettings,
+): CriDraft<'PodSandboxConfig'> {
+  const { name = '', namespace = '', uid = '', annotations = {} } = pod.metadata ?? {};
+  const spec: PodSpec = pod.spec ?? { containers: [] };
+  const { securityContext = {} } = spec;
+  const hostname = wantedHostname(pod);
+  const docker = dockerRulesOf(pod);
+  return {
+    metadata: { name, namespace, uid, attempt },
+    hostname: hostname.length > maxHostname ? hostnamesOf(pod).short : hostname,
+    logDirectory,
+    dnsConfig,
+    labels: { ...pod.metadata?.labels, ...labelsOfPod(pod) },
+    annotations: {
+      ...annotations,
+      [groupAnnotation]: shimGroup ?? uid,
+      [graceAnnotation]: String(spec.terminationGracePeriodSeconds ?? 30),
+    },
+    linux: {
+      cgroupParent: cgroupOf(spec, uid),
+      sysctls: {
+        ...(docker && !spec.hostNetwork && resolverSysctls),
+        ...Object.fromEntries(
+          (securityContext.sysctls ?? []).map((one) => [dottedSysctl(one.name), one.value]),
+        ),
+        ...docker?.sysctls,
+      },
+      securityContext: {
+        namespaceOptions: namespacesOf(spec),
+        supplementalGroups: supplementalGroupsOf(spec).map(Number),
+        privileged: allContainersOf(pod).some((one) => one.securityContext?.privileged === true),
+        seccomp: { profileType: cri.securityProfile.runtimeDefault },
+      },
+    },
+  };
 }

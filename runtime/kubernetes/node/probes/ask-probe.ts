@@ -6,8 +6,9 @@ import type { HTTPGetAction, Probe } from '../../api/schemas/generated/types/api
 import { expandAll } from '../container/expansion.ts';
 import type { CriClient } from '../engine/cri-client.ts';
 import { CriError } from '../engine/cri-error.ts';
+import { methodsOf } from '../engine/grpc-methods.ts';
+import { GrpcSocket } from '../engine/grpc-socket.ts';
 import { getHttp } from './get-http.ts';
-import { askGrpcHealth } from './grpc-health.ts';
 import { type Probed, ProbeError, portOf } from './probed.ts';
 
 export type ProbeResult =
@@ -15,6 +16,15 @@ export type ProbeResult =
   | { readonly kind: 'passed' | 'skipped' }
   /** `warning` counts as passed. `errored` counts neither way: the probe's port or program does not exist. */
   | { readonly kind: 'failed' | 'warning' | 'errored'; readonly why: string };
+
+const method = methodsOf({
+  Request: { service: 'string 1' },
+  Response: { status: 'int32 1' },
+} as const);
+const check = method('grpc.health.v1.Health/Check', 'Request', 'Response');
+const statuses = ['UNKNOWN', 'SERVING', 'NOT_SERVING', 'SERVICE_UNKNOWN'];
+const maxMessageBytes = 4096;
+const maxReasonLength = 1024;
 
 /** Runs a probe once. Never rejects. */
 export async function askProbe(engine: CriClient, probe: Probe, probed: Probed): Promise<ProbeResult> {
@@ -92,4 +102,36 @@ function connects(host: string, port: number, milliseconds: number): Promise<str
     );
     socket.once('connect', () => settle(null)).on('error', (error) => settle(error.message));
   });
+}
+
+/**
+ * Asks a gRPC server for its health. (grpc.health.v1.Health/Check) Returns null if the service is healthy,
+ * otherwise the reason.
+ */
+export async function askGrpcHealth(
+  host: string,
+  port: number,
+  service: string,
+  milliseconds: number,
+): Promise<string | null> {
+  if (port < 1 || port > 65_535) return `invalid port number: ${port}`;
+  const socket = new GrpcSocket({ host, port, maxMessageBytes }, 'the health service');
+  const ending = new AbortController();
+  try {
+    let answer: string | null = null;
+    // Read the answer as a stream, to hang up on a server that sends a second message.
+    const options = { limitMilliseconds: milliseconds, signal: ending.signal };
+    for await (const { status } of socket.responses(check, service === '' ? {} : { service }, options)) {
+      if (answer !== null) return 'the health service sent more than one answer';
+      answer = statuses[status] ?? String(status);
+    }
+    return answer === 'SERVING' ? null : `service unhealthy (responded with "${answer ?? ''}")`;
+  } catch (error) {
+    if (error instanceof CriError && error.code === 'deadlineExceeded')
+      return `timeout: the service did not answer within ${milliseconds / 1000}s`;
+    return messageOf(error).slice(0, maxReasonLength);
+  } finally {
+    ending.abort();
+    socket.close();
+  }
 }

@@ -4,7 +4,7 @@ import http2 from 'node:http2';
 import net, { type AddressInfo } from 'node:net';
 import t from 'tap';
 import { until } from '../../../testing/until.ts';
-import { askGrpcHealth } from './grpc-health.ts';
+import { askGrpcHealth } from './ask-probe.ts';
 
 const serving = [0, 0, 0, 0, 2, 0x08, 0x01];
 

@@ -22,9 +22,9 @@ import { busyboxImage, type Engine, startEngine } from '../engine/testing/engine
 import { startHelper } from '../engine/testing/start-helper.ts';
 import { LocalCopy } from '../local-copy/local-copy.ts';
 import { textOfLog } from '../logs/log-line.ts';
+import type { RunPodsOptions } from '../pod-parts.ts';
 import type { PodDirectories } from '../pods/paths.ts';
 import { podsOfNode, type RunningPods, runPods } from '../run-pods.ts';
-import type { RunPodsOptions } from '../run-pods-options.ts';
 
 export interface TestPodSpec extends Omit<Partial<PodSpec>, 'containers'> {
   /** Changes to the only container, `main`. */

@@ -1,16 +1,17 @@
 /** Prepares the mounts and block devices of one container. (pkg/kubelet: makeMounts, makeBlockVolumes) */
-import { realpathSync } from 'node:fs';
+import { existsSync, realpathSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { messageOf } from '../../../base/message-of.ts';
 import { orNull } from '../../../base/or-null.ts';
-import type { Container, VolumeMount } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { Container, Pod, VolumeMount } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { ConfigError } from '../container/config-error.ts';
 import { expand, namesIn } from '../container/expansion.ts';
 import { type CriDraft, cri } from '../engine/cri-messages.ts';
 import { checkHostPath } from './host-paths.ts';
-import { makeMountPoints } from './mount-points.ts';
 import { failedMount, type ProvidedVolumes } from './pod-volumes.ts';
+import { showsObjects } from './source-names.ts';
 import type { ProvidedVolume, VolumeContext } from './volume-context.ts';
+import { makeDirectories } from './write-files.ts';
 
 export interface MountContext extends Pick<VolumeContext, 'pod' | 'paths' | 'ask'> {
   readonly container: Container;
@@ -132,4 +133,30 @@ function findFile(whole: string, below: string): string | null {
 async function clearTarget({ ask }: MountContext, target: string): Promise<void> {
   await ask({ operation: 'remove', path: target, unmount: true });
   await ask({ operation: 'makeDirectory', path: path.dirname(target), mode: forReaders });
+}
+
+/**
+ * Creates the mount points for mounts below a ConfigMap, a Secret or a similar volume. The engine cannot
+ * create them, because it has already mounted the outer volume read-only. (pkg/volume/util/nested_volumes.go)
+ * @param sources for each mount of one container, its source on the node
+ */
+function makeMountPoints(
+  { spec }: Pod,
+  sources: ReadonlyMap<VolumeMount, string>,
+  isRemote: (volume: string) => boolean,
+): void {
+  const ofAgent = new Set((spec?.volumes ?? []).filter(showsObjects).map(({ name }) => name));
+  const mounts = [...sources]
+    .map(([{ name, mountPath }, source]) => ({ name, source, target: path.resolve('/', mountPath) }))
+    .toSorted((a, b) => b.target.length - a.target.length);
+  for (const inner of mounts) {
+    const outer = mounts.find(({ target }) => inner.target.startsWith(`${target}/`));
+    if (outer === undefined || !ofAgent.has(outer.name)) continue;
+    const below = path.relative(outer.target, inner.target);
+    const point = path.join(outer.source, below);
+    if (existsSync(point)) continue;
+    const isFile = !isRemote(inner.name) && existsSync(inner.source) && !statSync(inner.source).isDirectory();
+    makeDirectories(outer.source, isFile ? path.dirname(below) : below);
+    if (isFile) writeFileSync(point, '');
+  }
 }

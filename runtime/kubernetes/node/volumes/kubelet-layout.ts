@@ -3,6 +3,8 @@
  * Backup tools such as Velero read and restore them there. These paths are only bind mounts. The data stays
  * in the pods' directory.
  */
+
+import { chmodSync, mkdirSync } from 'node:fs';
 import path from 'node:path';
 import { namesIn } from '../../../base/files/optional-files.ts';
 import type { AskHelper } from '../../../base/helper.ts';
@@ -57,4 +59,14 @@ export function isPublished({ published }: PodPaths): boolean {
 
 export async function unpublishPod(paths: PodPaths, ask: AskHelper): Promise<void> {
   if (isPublished(paths)) await ask({ operation: 'remove', path: paths.published, unmount: true });
+}
+
+/** Creates the directories of a kubelet that charts mount with `type: Directory`. */
+export function makeKubeletDirectories(kubelet: string): void {
+  for (const name of ['.', 'pods', 'seccomp', 'plugins', 'plugins_registry', 'device-plugins']) {
+    const directory = path.join(kubelet, name);
+    // The agent's umask would lock out containers that do not run as root.
+    if (mkdirSync(directory, { recursive: true }) !== undefined)
+      chmodSync(directory, name === 'pods' ? 0o750 : 0o755);
+  }
 }

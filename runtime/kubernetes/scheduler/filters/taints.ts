@@ -1,4 +1,4 @@
-/** Keeps pods away from nodes with taints that they do not tolerate. Pure. */
+/** Keeps pods away from nodes with taints that they do not tolerate, and from cordoned nodes. Pure. */
 import { tolerates } from '../rules/tolerations.ts';
 import { type Filter, fits } from './filter.ts';
 
@@ -13,4 +13,16 @@ export const taints: Filter = {
       }
       return fits;
     },
+};
+
+const cordoned = { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' };
+const isCordoned = ['node(s) were unschedulable'];
+
+/** Keeps pods away from cordoned nodes. Pure. */
+export const unschedulable: Filter = {
+  helpedBy: [],
+  prepare: ({ spec }) => {
+    const isTolerant = tolerates(spec.tolerations, cordoned);
+    return ({ facts }) => (facts.isUnschedulable && !isTolerant ? isCordoned : fits);
+  },
 };

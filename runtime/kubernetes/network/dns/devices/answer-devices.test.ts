@@ -3,7 +3,7 @@ import t from 'tap';
 import { pause } from '../../../../base/clock.ts';
 import { fakeClock } from '../../../../testing/fake-clock.ts';
 import { codes, type Question, readQuestion } from '../message.ts';
-import { withDevices } from '../with-devices.ts';
+import { withDevices } from '../run-dns.ts';
 import { answerDevices } from './answer-devices.ts';
 import { type HeardAddress, readAddresses } from './ask-links.ts';
 import { DeviceAddresses } from './device-addresses.ts';

@@ -13,9 +13,9 @@ import type { PersistentVolume, Volume } from '../../../api/schemas/generated/ty
 import { openInformers } from '../../../client/machinery/informers.ts';
 import { type ResourceName, resources } from '../../../client/object-ref.ts';
 import { namespaceOf, openCluster } from '../../../controllers/testing/open-cluster.ts';
-import { makeKubeletDirectories } from '../../devices/kubelet-directories.ts';
 import { watchRegistry } from '../../devices/watch-registry.ts';
 import { askPlainHelper } from '../../testing/plain-helper.ts';
+import { makeKubeletDirectories } from '../../volumes/kubelet-layout.ts';
 import type { VolumeContext } from '../../volumes/volume-context.ts';
 import { CsiGate } from '../gate.ts';
 import { type DriverFacts, serveDriver } from './serve-driver.ts';

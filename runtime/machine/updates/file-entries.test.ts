@@ -1,5 +1,5 @@
 import t from 'tap';
-import { orderEntries } from './choose-entry.ts';
+import { orderEntries } from './file-entries.ts';
 
 t.test('orderEntries gives a new version three tries, and then the good one', async (t) => {
   const names = { a: 'trivet-a.efi', b: 'trivet-b+3.efi' };

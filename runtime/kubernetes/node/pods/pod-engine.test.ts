@@ -1,5 +1,5 @@
 import t from 'tap';
-import { isAbandonedStart } from './abandoned-start.ts';
+import { isAbandonedStart } from './pod-engine.ts';
 
 t.test(
   'isAbandonedStart tells an interruption from a failure, and from a program that has run',
