@@ -2,14 +2,15 @@
 
 import { readFileSync, statSync } from 'node:fs';
 import { type AgentAddress, askAgent } from '../admin/client.ts';
+import type { ValidParams } from '../admin/methods.ts';
 import { messageOf } from '../base/message-of.ts';
-import { previousRelease } from '../base/previous-release.ts';
+import { previousVersion } from '../base/previous-version.ts';
 import {
   operatorDirectory,
   operatorFingerprint,
   provideOperatorKey,
 } from '../cluster/operator/operator-key.ts';
-import type { TeamAnswer, TeamParams } from '../cluster/team/protocol.ts';
+import type { TeamAnswer } from '../cluster/team/protocol.ts';
 import { decodeText } from '../config/decode-text.ts';
 import { operatorSchema } from '../config/operators-schema.ts';
 import { operatorRoles } from '../config/team.ts';
@@ -45,7 +46,7 @@ export async function operatorsCommand(input: Input, agent: () => AgentAddress):
 async function settleIssued(
   input: Input,
   agent: () => AgentAddress,
-  removal: Extract<TeamParams, { action: 'remove' }>,
+  removal: Extract<ValidParams<'team'>, { action: 'remove' }>,
   answer: TeamAnswer,
 ): Promise<{ readonly answer: TeamAnswer; readonly failure?: string }> {
   const { name, revokesIssued } = removal;
@@ -53,7 +54,7 @@ async function settleIssued(
   if (revokesIssued && !areRevoked)
     return {
       answer,
-      failure: `${name} is removed, but nothing else is revoked, because a machine runs Trivet ${previousRelease}. That version records no issuers, so look through trivet operators, trivet kubeconfig --list and trivet token list, and end what ${name} has issued.`,
+      failure: `${name} is removed, but nothing else is revoked, because a machine runs Trivet ${previousVersion}. That version records no issuers, so look through trivet operators, trivet kubeconfig --list and trivet token list, and end what ${name} has issued.`,
     };
   const unknown = answer.colleagues.filter(({ user, issuedBy }) => user !== null && issuedBy === undefined);
   if (unknown.length > 0)
@@ -94,7 +95,7 @@ function printOwnKey(input: Input): void {
   }
 }
 
-function readParams(operation: string, words: readonly string[], input: Input): TeamParams {
+function readParams(operation: string, words: readonly string[], input: Input): ValidParams<'team'> {
   const [name = '', key = ''] = words;
   if (operation === 'list' && words.length === 0) return { action: 'list' };
   if (operation === 'remove' && words.length === 1)

@@ -3,9 +3,10 @@
  * roster, assigns the roles, and collects the reports of all members.
  */
 
+import type { Empty, ValidParams } from '../admin/methods.ts';
 import type { ApiKeysAnswer, AuthorityAnswer, ClusterStatus } from '../admin/protocol.ts';
 import { clearInterval, dateNow, monotonicNow, setInterval } from '../base/host/time.ts';
-import { statusForPreviousRelease } from '../base/previous-release.ts';
+import { statusForPreviousVersion } from '../base/previous-version.ts';
 import type { Problem } from '../base/problems/problem.ts';
 import { problemOf } from '../base/problems/problem.ts';
 import { listedProblems } from '../base/problems/sentences.ts';
@@ -16,7 +17,6 @@ import type { NodeId, RaftStatus } from '../raft/types.ts';
 import { agreedTime } from './agreed-time.ts';
 import { type CertificateAuthority, hashOfBundle, sealText } from './certificates/authority.ts';
 import {
-  type AuthorityParams,
   describeAuthority,
   endOverlap,
   finishRotation,
@@ -26,17 +26,17 @@ import {
 import { type Duty, DutyRound } from './duty-round.ts';
 import { closeInTime } from './enrolment/handler.ts';
 import {
-  type ApiKeysParams,
   advanceApiKeys,
   describeApiKeys,
   retireSigningKeys,
   rotateApiKeys,
 } from './keys/api-key-rotation.ts';
 import { makeApiKeys, proxyName } from './keys/api-keys.ts';
+import { KubernetesDuty } from './kubernetes-version/version-duty.ts';
 import type { MemberContext } from './member-context.ts';
 import { readFeatures, switchFeaturesOn } from './members/features.ts';
 import { Liveness } from './members/liveness.ts';
-import { beginRemoval, finishRemovals, type RemoveParams } from './members/removal.ts';
+import { beginRemoval, finishRemovals } from './members/removal.ts';
 import { type Report, type ReportAnswer, ReportBook, roleIn } from './members/reports.ts';
 import { reinstateMembers, retireMember } from './members/retirement.ts';
 import { RoleKeeper } from './members/role-keeper.ts';
@@ -55,7 +55,6 @@ import { RangesDuty } from './network/ranges-duty.ts';
 import { overdueEventsDuty } from './overdue-events.ts';
 import { readRecord } from './own-records.ts';
 import { foundingEdition, keepMark, putMark, readEdition } from './previous-records.ts';
-import { ReleaseDuty } from './release/release-duty.ts';
 import { hearOwnSettings, partsFor, readSettings } from './settings.ts';
 import { TeamDuty } from './team/team-duty.ts';
 import { adoptKeys, foundingRecords } from './vouchers/handler.ts';
@@ -95,7 +94,7 @@ export class LeaderDuties {
   readonly #roleKeeper: RoleKeeper;
   readonly #status: StatusObserver;
   readonly #ranges: RangesDuty;
-  readonly #release: ReleaseDuty;
+  readonly #release: KubernetesDuty;
   readonly team: TeamDuty;
   readonly #duties: DutyRound;
   /**
@@ -132,7 +131,7 @@ export class LeaderDuties {
     const { ownReport, objects } = options;
     const sources = { context, book: this.#book, ownReport, objects };
     this.team = new TeamDuty(context, this.#book);
-    this.#release = new ReleaseDuty(sources);
+    this.#release = new KubernetesDuty(sources);
     this.#ranges = new RangesDuty({ ...sources, beforeFirstStart: () => this.#release.begin() });
     this.#duties = new DutyRound(this.#listDuties(), context.log);
     this.#roles = new DutyRound(
@@ -189,7 +188,7 @@ export class LeaderDuties {
   }
 
   /** Carries out an operator's action on the CA. Runs on the leader. Throws `RpcError` or `StoreError`. */
-  async authority({ action, overlapSeconds }: AuthorityParams): Promise<AuthorityAnswer> {
+  async authority({ action, overlapSeconds }: ValidParams<'ca'>): Promise<AuthorityAnswer> {
     if (this.#context.replica.status().role !== 'leader')
       throw new RpcError('notLeader', 'This node does not lead.');
     const own = this.#options.ownReport().authority;
@@ -203,7 +202,7 @@ export class LeaderDuties {
    * Carries out an operator's action on the keys of the Kubernetes API. Runs on the leader. Throws `RpcError`
    * or `StoreError`.
    */
-  async apiKeys({ action }: ApiKeysParams): Promise<ApiKeysAnswer> {
+  async apiKeys({ action }: ValidParams<'api-keys'>): Promise<ApiKeysAnswer> {
     if (this.#context.replica.status().role !== 'leader')
       throw new RpcError('notLeader', 'This node does not lead.');
     if (action === 'rotate') await rotateApiKeys(this.#context, 'asked');
@@ -212,7 +211,7 @@ export class LeaderDuties {
   }
 
   /** Removes a node. Throws `StoreError`, or `RpcError`, for example if this node does not lead. */
-  async remove(params: RemoveParams): Promise<RemovedMember> {
+  async remove(params: ValidParams<'node.remove'>): Promise<RemovedMember> {
     const status = this.#context.replica.status();
     if (status.role !== 'leader') throw new RpcError('notLeader', 'This node does not lead.');
     const now = monotonicNow();
@@ -220,7 +219,7 @@ export class LeaderDuties {
   }
 
   /** Retires a replaced node. Throws like `remove`. */
-  async retire(params: { readonly id: string }): Promise<object> {
+  async retire(params: { readonly id: string }): Promise<Empty> {
     const status = this.#context.replica.status();
     if (status.role !== 'leader') throw new RpcError('notLeader', 'This node does not lead.');
     const now = monotonicNow();
@@ -274,7 +273,7 @@ export class LeaderDuties {
       Math.max(migrated, oldestProtocol),
       ...status.nodes.flatMap((node) => node.protocol ?? []),
     );
-    return { ...status, protocol: lowest, ...statusForPreviousRelease };
+    return { ...status, protocol: lowest, ...statusForPreviousVersion };
   }
 
   async #round(): Promise<void> {

@@ -1,5 +1,6 @@
 /** Starts the Kubernetes API of this node with its controllers, and gives it to the components. */
 
+import type { ValidParams } from '../../admin/methods.ts';
 import type { ClusterStatus } from '../../admin/protocol.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { problemOf, thisNode } from '../../base/problems/problem.ts';
@@ -33,7 +34,7 @@ export interface ApiService extends ApiServer {
   /** Returns problems such as failed updates, and manifests and settings that are not applied. */
   problems(): Promise<readonly Problem[]>;
   /** Returns a part of the support bundle. */
-  supportReport(part: unknown): Promise<string>;
+  supportReport(part: ValidParams<'support.report'>['part']): Promise<string>;
   close(): Promise<void>;
 }
 
@@ -92,7 +93,7 @@ export function openApiService(options: ApiServiceOptions): ApiService {
 
 /** Returns a function that stops them. */
 function startAllControllers(api: OpenServer, options: ApiServiceOptions): () => Promise<unknown> {
-  const { server, storage, claims, meterOf } = api;
+  const { server, storage, locks, meterOf } = api;
   const { components, cluster, loadMilliseconds } = options;
   const { config, credentials, members, ranges, clock, log } = components.services;
   const { identity } = components.candidate;
@@ -108,7 +109,7 @@ function startAllControllers(api: OpenServer, options: ApiServiceOptions): () =>
   const controllers = startControllers({
     ...common,
     ...api.aggregation.forControllers,
-    claim: claims.controllers,
+    lock: locks.controllers,
     rootCa: () => credentials().caCertificate,
     kubernetesService: () => members.service(config().api.port),
     serviceRange: () => ranges().services,
@@ -118,7 +119,7 @@ function startAllControllers(api: OpenServer, options: ApiServiceOptions): () =>
   });
   const workloads = startWorkloads({
     ...common,
-    claim: claims.workloads,
+    lock: locks.workloads,
     isTimeAgreed: members.isTimeAgreed,
     podRange: () => ranges().pods,
     runMore: (context, tracked) => components.runner.leadWorkloads(context, tracked),

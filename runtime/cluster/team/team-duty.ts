@@ -3,8 +3,9 @@
  * their reports, because spares have no datastore.
  */
 
+import type { ValidParams } from '../../admin/methods.ts';
 import { dateNow, monotonicNow, sleep } from '../../base/host/time.ts';
-import { protocolOfReport, teamForPreviousRelease } from '../../base/previous-release.ts';
+import { protocolOfReport, teamForPreviousVersion } from '../../base/previous-version.ts';
 import type { Operator } from '../../config/operators-schema.ts';
 import { maxTeamCharacters, type TeamRecord, teamOf, teamRecord } from '../../config/team.ts';
 import { RpcError } from '../../peers/rpc.ts';
@@ -20,7 +21,7 @@ import { hearOwnSettings, settingsKeyOf } from '../settings.ts';
 import { keyId } from './kubeconfig-key.ts';
 import { hasOwner, kubeconfigsUnder, withKubeconfig } from './plan-kubeconfigs.ts';
 import { findIssued, planExpiry, planTeam, type TeamSituation } from './plan-team.ts';
-import type { RecordAnswer, RecordParams, TeamAnswer, TeamChange, TeamParams } from './protocol.ts';
+import type { RecordAnswer, RecordParams, TeamAnswer, TeamChange } from './protocol.ts';
 import { readAuthorityIds, readTeam } from './stored-team.ts';
 
 /** A change waits this long for the members that are online. */
@@ -39,7 +40,7 @@ export class TeamDuty {
   }
 
   /** Throws `RpcError` or `StoreError`. */
-  async serve(params: TeamParams): Promise<TeamAnswer> {
+  async serve(params: ValidParams<'team'>): Promise<TeamAnswer> {
     this.#requireLeading();
     if (params.action === 'list') return this.#describe();
     const issued = await this.#inTurn(() => this.#change(params));
@@ -192,7 +193,7 @@ export class TeamDuty {
       ),
       revokedKubeconfigs: record.revokedKubeconfigs ?? [],
       waitingFor: record.serial === 0 ? [] : this.#behind().map(({ name }) => name),
-      ...teamForPreviousRelease,
+      ...teamForPreviousVersion,
     };
   }
 

@@ -6,7 +6,7 @@
 
 import { derived } from '../../base/derived.ts';
 import type { Log } from '../../base/logging/log.ts';
-import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { ApiError } from '../../kubernetes/api/status.ts';
 import type { Attributes } from '../../kubernetes/apiserver/authorization/attributes.ts';
 import { attributesOf } from '../../kubernetes/apiserver/authorization/attributes.ts';
@@ -92,8 +92,6 @@ export class RightsGuard {
 
 async function withCreatedName(asked: Attributes, request: HttpRequest): Promise<Attributes> {
   if (asked.kind !== 'resource' || asked.verb !== 'create' || asked.name !== '') return asked;
-  return {
-    ...asked,
-    name: stringAt(JSON.parse(Buffer.from(await request.readBody()).toString()), 'metadata', 'name'),
-  };
+  const body: Partial<ApiObject> | null = JSON.parse(Buffer.from(await request.readBody()).toString());
+  return { ...asked, name: body?.metadata?.name ?? '' };
 }

@@ -1,5 +1,6 @@
 /** Answers the calls of other nodes. Blobs come from this node's store, or from its containerd. */
 
+import { type Clock, pause } from '../../../base/clock.ts';
 import { createReadStream, existsSync } from '../../../base/host/files.ts';
 import type { Stream } from '../../../kubernetes/apiserver/http/exchange.ts';
 import { withClient } from '../../../kubernetes/node/engine/containerd-api.ts';
@@ -13,15 +14,17 @@ import type { ImageSite } from '../site.ts';
 import { readDocumentFile, sizeOfFile } from '../store/blob-store.ts';
 import { spareMargins } from '../store/keep-copies.ts';
 import type { ImageParts } from '../store/record.ts';
-import { Claims } from './claims.ts';
 import { fetchBlobs } from './fetch-blobs.ts';
-import { openThrottle } from './throttle.ts';
+import { Reservations } from './reservations.ts';
 
 const defaultMegabitsPerSecond = 200;
 
+/** Unused time is saved up to this limit, because timers are late. */
+const burstMilliseconds = 100;
+
 export function servePeers(site: ImageSite): Readonly<Record<string, NodeCall>> {
   const { blobs, catalog, config, clock } = site;
-  const claims = new Claims();
+  const reservations = new Reservations();
   const throttle = openThrottle(
     clock,
     () => config().cluster.imageMegabitsPerSecond ?? defaultMegabitsPerSecond,
@@ -42,7 +45,7 @@ export function servePeers(site: ImageSite): Readonly<Record<string, NodeCall>> 
       };
     },
     'images.verify': ({ digest }) => blobs.verify(digest),
-    'images.claim': async ({ pull, keys }) => claims.claim(pull, keys, clock.now()),
+    'images.claim': async ({ pull, keys }) => reservations.reserve(pull, keys, clock.now()),
     'images.keep': async ({ blobs: wanted }, signal) => {
       for (const { digest } of wanted) blobs.hold(digest);
       await fetchBlobs(site, wanted, signal);
@@ -100,4 +103,13 @@ async function describePulled(site: ImageSite, id: string): Promise<ImageParts |
   const blobs = distinct([...manifests, chosen.config, ...chosen.layers]);
   if (blobs.some(({ digest, size }) => sizeOfFile(blobFile(engine, digest)) !== size)) return null;
   return { manifests: manifests.map(({ digest }) => digest), blobs, platforms: [`linux/${ownArchitecture}`] };
+}
+
+/** Returns a function that resolves when these bytes may be sent. */
+export function openThrottle(clock: Clock, megabitsPerSecond: () => number) {
+  let freeAt = Number.NEGATIVE_INFINITY;
+  return async (bytes: number, signal: AbortSignal): Promise<void> => {
+    freeAt = Math.max(freeAt, clock.now() - burstMilliseconds) + (8 * bytes) / (1000 * megabitsPerSecond());
+    if (freeAt > clock.now()) await pause(clock, freeAt - clock.now(), signal);
+  };
 }
