@@ -1,4 +1,4 @@
-/** Reads files that may be missing, unreadable, or disappear at any moment, such as those of /proc and /sys. */
+/** Reads files that may be missing or unreadable at any moment, such as those of /proc and /sys. */
 import { readdirSync, readFileSync, readlinkSync } from '../host/files.ts';
 import { orNull } from '../or-null.ts';
 

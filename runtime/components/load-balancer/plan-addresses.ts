@@ -7,7 +7,7 @@ import type { Service } from '../../kubernetes/api/schemas/generated/types/api-c
 import { keyOf } from '../../kubernetes/client/object-ref.ts';
 import { composeSharingKey } from '../../kubernetes/network/service-annotations.ts';
 import type { AddressOwners } from '../../kubernetes/network/services/address-owners.ts';
-import { portKey } from '../../kubernetes/network/services/host-ports.ts';
+import { portKey } from '../../kubernetes/network/services/host-claims.ts';
 import { isOfGateway, isServedByHost } from '../../kubernetes/network/services/service-elements.ts';
 import type { Verdict } from './floating/address-checks.ts';
 import { type Assignment, conditionOf, floatingAddressesOf } from './own-services.ts';

@@ -20,7 +20,7 @@ import { eventRecorder } from '../../kubernetes/client/machinery/record-events.t
 import { keyOf, resources } from '../../kubernetes/client/object-ref.ts';
 import { openServiceIndex } from '../../kubernetes/network/service-index.ts';
 import { AddressOwners } from '../../kubernetes/network/services/address-owners.ts';
-import { hostClaimsOf } from '../../kubernetes/network/services/host-ports.ts';
+import { hostClaimsOf } from '../../kubernetes/network/services/host-claims.ts';
 import { addressesOfNodes } from '../../kubernetes/network/services/management-ports.ts';
 import { isOfGateway, isServedByHost } from '../../kubernetes/network/services/service-elements.ts';
 import type { NodeServices } from '../component.ts';

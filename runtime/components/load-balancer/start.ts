@@ -9,7 +9,7 @@ import { addonSettings } from '../../config/addons/list.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { keepRules, keepTables } from '../../kubernetes/network/kept-tables.ts';
-import { isShuttingDown } from '../../kubernetes/node/pods/stop-pods.ts';
+import { isShuttingDown } from '../../kubernetes/node/pods/is-shutting-down.ts';
 import type { ComponentContext, NodeServices, RunningComponent, Server } from '../component.ts';
 import { componentClient } from '../runner/rights.ts';
 import { cloudWarnings, runFloating, unheldProblem } from './floating/run-floating.ts';

@@ -1,4 +1,4 @@
-/** What most parts of the node agent need. Each part picks its fields, and gets the whole context. */
+/** The context of the node agent. Each part picks the fields that it needs, and gets the whole object. */
 import type { Clock } from '../../base/clock.ts';
 import type { AskHelper } from '../../base/helper.ts';
 import type { Log } from '../../base/logging/log.ts';

@@ -45,9 +45,9 @@ import type { NodeNetwork } from './network/node-network.ts';
 import { hasPodNetwork, preparePodNetwork } from './network/pod-network.ts';
 import { policyGate, sandboxLister } from './network/policy-gate.ts';
 import { nodeClients } from './node-clients.ts';
+import { isShuttingDown } from './pods/is-shutting-down.ts';
 import type { PodDirectories } from './pods/paths.ts';
 import { PodFreezer } from './pods/pod-freezer.ts';
-import { isShuttingDown } from './pods/stop-pods.ts';
 import { readKernelFile } from './pressure/kernel-files.ts';
 import { EngineGuard } from './repair/engine-guard.ts';
 import { type RunningPods, runPods } from './run-pods.ts';
@@ -133,9 +133,8 @@ interface NodeState {
   connected: Awaited<ReturnType<typeof connect>> | null;
 }
 
-/** The pause between attempts to start grows by this step, up to the limit. */
-const retryStepMilliseconds = 25;
-const maxRetryMilliseconds = 1_000;
+/** The pauses between attempts to start, in milliseconds. */
+const retryPauses = { first: 25, max: 1_000, growth: 'linear' } as const;
 /** systemd gives the agent 30 seconds to stop. The starts below and the rest of the agent need 10. */
 const shutdownMilliseconds = 20_000;
 /** A stopping agent waits this long for containers that are just being started. */
@@ -198,11 +197,7 @@ export function startNode(options: NodeOptions) {
         if (state.problem !== messageOf(error))
           log.info({ error: messageOf(error) }, 'containers cannot run yet');
         state.problem = messageOf(error);
-        const wait = backoff(attempt - 1, {
-          first: retryStepMilliseconds,
-          max: maxRetryMilliseconds,
-          growth: 'linear',
-        });
+        const wait = backoff(attempt - 1, retryPauses);
         await pause(clock, wait, signal);
       }
     }

@@ -8,27 +8,21 @@ import type { EventText, RecordEvent } from '../client/machinery/record-events.t
 import { refIn, resources } from '../client/object-ref.ts';
 import { perform } from '../client/writes.ts';
 
-export interface WaitingReports {
-  /**
-   * @param notes additional events that explain the message
-   * @throws ApiError if the condition cannot be written
-   */
-  readonly report: (pod: ApiObject, message: string, notes: readonly EventText[]) => Promise<void>;
-  /** Call this function when the pod has been scheduled or deleted. */
-  readonly forget: (uid: string) => void;
-}
-
 /**
  * Repeat an event with the same message only after this time. A pod may be tried every ten seconds, and each
  * event is written to the datastore.
  */
 const repeatMilliseconds = 300_000;
 
-export function waitingReports(client: ApiClient, tell: RecordEvent, clock: Clock): WaitingReports {
+export function waitingReports(client: ApiClient, tell: RecordEvent, clock: Clock) {
   /** The last event for each waiting pod, by UID. */
   const told = new Map<string, { readonly message: string; readonly atMilliseconds: number }>();
   return {
-    report: async (pod, message, notes) => {
+    /**
+     * @param notes additional events that explain the message
+     * @throws ApiError if the condition cannot be written
+     */
+    report: async (pod: ApiObject, message: string, notes: readonly EventText[]) => {
       const { uid = '' } = pod.metadata;
       const last = told.get(uid);
       const isRepeated = last?.message === message && clock.now() - last.atMilliseconds < repeatMilliseconds;
@@ -43,7 +37,8 @@ export function waitingReports(client: ApiClient, tell: RecordEvent, clock: Cloc
       const body = { metadata: { uid }, status: { conditions: [condition] } };
       await perform(client, { kind: 'patch', ref, patch: { kind: 'strategic', body } });
     },
-    forget: (uid) => void told.delete(uid),
+    /** Call this function when the pod has been scheduled or deleted. */
+    forget: (uid: string) => void told.delete(uid),
   };
 }
 

@@ -6,15 +6,9 @@
 import type { Clock } from '../../base/clock.ts';
 import { nextTurn } from '../../base/host/time.ts';
 import type { Log } from '../../base/logging/log.ts';
+import { messageOf } from '../../base/message-of.ts';
 import { ApiError } from '../api/status.ts';
 import { isNamespaceTerminating } from '../client/answers.ts';
-
-export interface SchedulingLoop {
-  /** Resumes the loop if any pods are ready. Call this whenever a pod becomes ready. */
-  readonly run: () => void;
-  /** Sends writes for a pod. The loop pauses while `maxWrites` writes are unfinished. A failure is logged. */
-  readonly write: (key: string, send: () => Promise<void>) => void;
-}
 
 export interface SchedulingLoopOptions {
   readonly clock: Clock;
@@ -27,7 +21,7 @@ export interface SchedulingLoopOptions {
 const maxWrites = 100;
 const turnMilliseconds = 5;
 
-export function schedulingLoop({ clock, log, signal, work }: SchedulingLoopOptions): SchedulingLoop {
+export function schedulingLoop({ clock, log, signal, work }: SchedulingLoopOptions) {
   let isRunning = false;
   let writes = 0;
   const loop = async (): Promise<void> => {
@@ -47,8 +41,10 @@ export function schedulingLoop({ clock, log, signal, work }: SchedulingLoopOptio
     void loop();
   };
   return {
+    /** Resumes the loop if any pods are ready. Call this whenever a pod becomes ready. */
     run,
-    write: (key, send) => {
+    /** Sends writes for a pod. The loop pauses while `maxWrites` writes are unfinished. A failure is logged. */
+    write: (key: string, send: () => Promise<void>) => {
       writes += 1;
       send()
         .catch((error: unknown) => {
@@ -69,7 +65,7 @@ export function schedulingLoop({ clock, log, signal, work }: SchedulingLoopOptio
 function logFailure(log: Log, pod: string, error: unknown): void {
   const isUsual =
     error instanceof ApiError && ['Conflict', 'NotFound', 'ServiceUnavailable'].includes(error.reason);
-  const fields = { pod, error: error instanceof Error ? error.message : String(error) };
+  const fields = { pod, error: messageOf(error) };
   if (isUsual || isNamespaceTerminating(error)) log.debug(fields, 'the scheduler tries again');
   else log.warn(fields, 'the scheduler could not write its decision, and tries again');
 }

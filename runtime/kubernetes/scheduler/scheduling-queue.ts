@@ -9,20 +9,7 @@ import { backoff } from '../../base/backoff.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { ClusterChange } from './filters/filter.ts';
 
-export interface SchedulingQueue {
-  /** Makes a pod ready. Earlier failures no longer count. */
-  readonly add: (key: string, priority: number) => void;
-  readonly remove: (key: string) => void;
-  /** Takes the first ready pod. Call `retry`, `add` or `remove` for it later. Null if none is ready. */
-  readonly take: () => string | null;
-  /** @param helpedBy changes after which the pod may fit; null to try again after the pause in any case */
-  readonly retry: (key: string, helpedBy: ReadonlySet<ClusterChange> | null) => void;
-  readonly wake: (change: ClusterChange) => void;
-  /** When a pod was added, and how often it has failed since then. */
-  readonly historyOf: (key: string) => Readonly<Pick<Entry, 'addedAtMilliseconds' | 'failures'>> | undefined;
-  /** The numbers of pods that are ready, that only pause, and that wait for a change. */
-  readonly sizes: () => Readonly<Record<'active' | 'backoff' | 'unschedulable', number>>;
-}
+export type SchedulingQueue = ReturnType<typeof schedulingQueue>;
 
 export interface SchedulingQueueOptions {
   readonly clock: Clock;
@@ -50,7 +37,7 @@ interface Entry {
 
 const nothing: ReadonlySet<ClusterChange> = new Set();
 
-export function schedulingQueue({ clock, signal, onReady }: SchedulingQueueOptions): SchedulingQueue {
+export function schedulingQueue({ clock, signal, onReady }: SchedulingQueueOptions) {
   const entries = new Map<string, Entry>();
   /** The keys of ready pods for each priority, in the order in which the pods became ready. */
   const ready = new Map<number, Set<string>>();
@@ -83,7 +70,8 @@ export function schedulingQueue({ clock, signal, onReady }: SchedulingQueueOptio
     for (const { callOff } of waiting) callOff();
   });
   return {
-    add: (key, priority) => {
+    /** Makes a pod ready. Earlier failures no longer count. */
+    add: (key: string, priority: number) => {
       remove(key);
       const entry = {
         key,
@@ -98,19 +86,24 @@ export function schedulingQueue({ clock, signal, onReady }: SchedulingQueueOptio
       makeReady(entry);
     },
     remove,
-    historyOf: (key) => entries.get(key),
+    /** When a pod was added, and how often it has failed since then. */
+    historyOf: (key: string): Readonly<Pick<Entry, 'addedAtMilliseconds' | 'failures'>> | undefined =>
+      entries.get(key),
+    /** The numbers of pods that are ready, that only pause, and that wait for a change. */
     sizes: () => {
       const backoff = [...waiting].filter(({ helpedBy }) => helpedBy === nothing).length;
       const active = [...ready.values()].reduce((sum, { size }) => sum + size, 0);
       return { active, backoff, unschedulable: waiting.size - backoff };
     },
+    /** Takes the first ready pod. Call `retry`, `add` or `remove` for it later. Null if none is ready. */
     take: () => {
       if (ready.size === 0) return null;
       const [key] = ready.get(Math.max(...ready.keys())) as Set<string>;
       unready(entries.get(key as string) as Entry);
       return key as string;
     },
-    retry: (key, helpedBy) => {
+    /** @param helpedBy changes after which the pod may fit; null to try again after the pause in any case */
+    retry: (key: string, helpedBy: ReadonlySet<ClusterChange> | null) => {
       const entry = entries.get(key);
       if (entry === undefined) return;
       const pause = backoff(entry.failures, { first: firstPauseMilliseconds, max: maxPauseMilliseconds });
@@ -120,7 +113,7 @@ export function schedulingQueue({ clock, signal, onReady }: SchedulingQueueOptio
       waiting.add(entry);
       waitFor(entry, helpedBy === null ? pause : maxWaitMilliseconds);
     },
-    wake: (change) => {
+    wake: (change: ClusterChange) => {
       for (const entry of waiting) {
         if (!entry.helpedBy.has(change)) continue;
         entry.helpedBy = nothing;

@@ -9,18 +9,9 @@ import { publicKeyIn } from '../../base/files/tunnel-key.ts';
 import type { Machine } from './machine.ts';
 import { installPaths } from './paths.ts';
 
-export interface TunnelFacts {
-  /** The name that the node must use. */
-  readonly name: TunnelName;
-  /** Whether an interface of somebody else has this name. */
-  readonly isNameTaken: boolean;
-  /** Whether somebody else uses the tunnel's UDP port. */
-  readonly isPortTaken: boolean;
-  /** The node's interfaces that exist now. */
-  readonly own: readonly TunnelName[];
-}
+export type TunnelFacts = ReturnType<typeof observeTunnel>;
 
-export function observeTunnel(machine: Machine): TunnelFacts {
+export function observeTunnel(machine: Machine) {
   const data = machine.at(installPaths.data);
   const key = machine.isRoot ? publicKeyIn(tunnelKeyFile(data)) : null;
   const present = Object.values(tunnelNames).filter((name) =>
@@ -34,7 +25,16 @@ export function observeTunnel(machine: Machine): TunnelFacts {
   const isForeign = (name: TunnelName): boolean => present.includes(name) && !own.includes(name);
   // The data of a removed installation may be older than the user's `wg0`.
   const name = isForeign(tunnelNames.legacy) ? tunnelNames.current : readTunnelName(data);
-  return { name, own, isNameTaken: isForeign(name), isPortTaken: own.length === 0 && isPortOpen(machine) };
+  return {
+    /** The name that the node must use. */
+    name,
+    /** The node's interfaces that exist now. */
+    own,
+    /** Whether an interface of somebody else has this name. */
+    isNameTaken: isForeign(name),
+    /** Whether somebody else uses the tunnel's UDP port. */
+    isPortTaken: own.length === 0 && isPortOpen(machine),
+  };
 }
 
 function isPortOpen(machine: Machine): boolean {

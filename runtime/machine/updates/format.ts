@@ -115,18 +115,13 @@ export function encodeHead(manifest: Uint8Array, signature: Uint8Array): Uint8Ar
   return bytes;
 }
 
-export interface UpdateHead {
-  readonly manifestBytes: number;
-  readonly signature: Uint8Array;
-}
-
 /** Whether the first bytes of a file are those of a full update. */
 export function isUpdate(start: Uint8Array): boolean {
   return magic.equals(start.subarray(0, magic.length));
 }
 
 /** @throws `UpdateError` `notAnUpdate`. */
-export function decodeHead(bytes: Uint8Array): UpdateHead {
+export function decodeHead(bytes: Uint8Array) {
   const buffer = Buffer.from(bytes);
   if (buffer.length < headBytes || !isUpdate(buffer)) {
     throw new UpdateError(

@@ -91,17 +91,13 @@ export function encodePatchStart(description: PatchDescription, updateStart: Uin
   return Buffer.concat([start, text, updateStart]);
 }
 
-export interface PatchHead {
-  readonly descriptionBytes: number;
-  readonly updateStartBytes: number;
-  readonly sha256: Uint8Array;
-}
+type PatchHead = ReturnType<typeof decodePatchHead>;
 
 /**
  * @param bytes the beginning of a file for which `isPatch` is true
  * @throws `UpdateError` `damaged` or `notAnUpdate`
  */
-export function decodePatchHead(bytes: Uint8Array): PatchHead {
+export function decodePatchHead(bytes: Uint8Array) {
   if (bytes.length < patchHeadBytes) throw damagedPatch();
   const buffer = Buffer.from(bytes);
   const descriptionBytes = buffer.readUInt32LE(head.descriptionBytes.offset);

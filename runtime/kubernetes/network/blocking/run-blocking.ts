@@ -14,8 +14,6 @@ export interface BlockingOptions extends NetworkContext {
   readonly blocked: () => readonly Destination[];
 }
 
-export type Blocking = ReturnType<typeof runBlocking>;
-
 const everyMilliseconds = 2_000;
 
 export function runBlocking({ blocked, informers, tables, clock, log, signal }: BlockingOptions) {

@@ -5,7 +5,7 @@
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import type { Pod, Service } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { normalAddress } from '../addresses.ts';
-import { hostClaimsOf, portKey } from './host-ports.ts';
+import { hostClaimsOf, portKey } from './host-claims.ts';
 import { everyPortOf } from './port-ranges.ts';
 import { isForwarded, isServedByHost, loadBalancerAddresses, whyTooLarge } from './service-elements.ts';
 

@@ -24,7 +24,7 @@ import {
   type Target,
   type Viewpoint,
 } from './choose-endpoints.ts';
-import { portKey } from './host-ports.ts';
+import { portKey } from './host-claims.ts';
 import { partsOfRange, portRangesOf, whyNoRanges } from './port-ranges.ts';
 
 /**

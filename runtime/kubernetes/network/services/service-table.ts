@@ -45,8 +45,9 @@ export function openServiceTable(facts: ServiceFacts) {
     putService: (key: string, service: Service | null, slices: readonly EndpointSlice[], view: Viewpoint) =>
       put(key, service === null ? new Map() : serviceElements(service, slices, family, view)),
     /**
-     * Calls `forget` with the UDP frontends whose connections may be stale. The first call lists all of them,
-     * because senders may have begun before the rules existed. If `forget` rejects, the next call repeats them.
+     * Calls `forget` with the UDP frontends whose connections may be stale. The first call lists all of
+     * them, because senders may have begun before the rules existed. If `forget` rejects, the next call
+     * repeats them.
      */
     forgetStale: async (nodeAddresses: readonly string[], forget: (input: string) => Promise<void>) => {
       const frontends = frontendsOf([...udpRoutes.values()].flat(), nodeAddresses);

@@ -32,7 +32,7 @@ export function podPathsOf({ pods, logs, kubelet }: PodDirectories, { metadata }
     /** The directory with the files that containers keep when they restart (`docker/kept-layers.ts`). */
     layers,
     logs: path.join(logs, `${namespace}_${name}_${uid}`),
-    /** The pod's directory in the kubelet's layout. It has only mount points (`volumes/kubelet-layout.ts`). */
+    /** The pod's directory in the kubelet's layout, with only mount points (`volumes/kubelet-layout.ts`). */
     published: path.join(kubelet, 'pods', uid),
     /** Is created before the first sandbox. */
     admittedMark: path.join(directory, admittedMarkName),

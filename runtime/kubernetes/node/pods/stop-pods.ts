@@ -6,7 +6,6 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { pause } from '../../../base/clock.ts';
-import { execFile } from '../../../base/host/programs.ts';
 import { within } from '../../../base/within.ts';
 import { containerRulesOf } from '../../api/docker-rules.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
@@ -35,9 +34,6 @@ const unmountShare = 0.2;
 /** Critical pods with CSI volumes get these fractions of the time that is left: to end, and to unmount. */
 const criticalShares = { end: 0.6, unmount: 0.3 };
 const defaultGraceSeconds = 30;
-
-/** systemd is busy during a shutdown. Without its answer, pods would be killed without a warning. */
-const limitMilliseconds = 10_000;
 
 /** Resolves when all containers have ended, or at the limit. */
 export async function stopPods(options: StopPodsOptions): Promise<void> {
@@ -157,14 +153,4 @@ export function endByShutdown(directories: PodDirectories, pod: Pod): PodEnd | n
   if (pod.spec?.restartPolicy === 'Always' || !existsSync(markOf(directories, pod))) return null;
   const message = 'Pod was terminated in response to imminent node shutdown.';
   return { reason: 'Terminated', message, graceSeconds: null };
-}
-
-/** Asks systemd whether the whole machine is shutting down, and not only this program. */
-export function isShuttingDown(): Promise<boolean> {
-  return new Promise((resolve) => {
-    // Ignore the exit code, because it is nonzero for every answer except `running`.
-    execFile('systemctl', ['is-system-running'], { timeout: limitMilliseconds }, (_error, answer) =>
-      resolve(answer.trim() === 'stopping'),
-    );
-  });
 }

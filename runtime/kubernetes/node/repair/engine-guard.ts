@@ -44,8 +44,7 @@ export interface EngineGuardOptions extends Pick<NodeContext, 'clock' | 'log' | 
 
 const watchMilliseconds = 5_000;
 const upkeepMilliseconds = 300_000;
-const retryStepMilliseconds = 25;
-const maxRetryMilliseconds = 1_000;
+const retryPauses = { first: 25, max: 1_000, growth: 'linear' } as const;
 const minFreeBytes = 16 * 2 ** 20;
 const maxReasonLength = 200;
 
@@ -142,11 +141,7 @@ export class EngineGuard {
         this.#warned.clear();
         return void this.recordImages().catch(() => {});
       }
-      const wait = backoff(attempt - 1, {
-        first: retryStepMilliseconds,
-        max: maxRetryMilliseconds,
-        growth: 'linear',
-      });
+      const wait = backoff(attempt - 1, retryPauses);
       await pause(clock, wait, signal);
     }
   }

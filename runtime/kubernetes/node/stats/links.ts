@@ -16,8 +16,6 @@ export interface Link {
   readonly transmit: Traffic;
 }
 
-export type Links = ReturnType<typeof readLinks>;
-
 export const directions = ['receive', 'transmit'] as const;
 
 export function readLinks({ read }: SystemFiles) {
