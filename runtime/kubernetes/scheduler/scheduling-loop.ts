@@ -43,7 +43,7 @@ export function schedulingLoop({ clock, log, signal, work }: SchedulingLoopOptio
   return {
     /** Resumes the loop if any pods are ready. Call this whenever a pod becomes ready. */
     run,
-    /** Sends writes for a pod. The loop pauses while `maxWrites` writes are unfinished. A failure is logged. */
+    /** Sends writes for a pod. The loop pauses while `maxWrites` writes are unfinished. Logs a failure. */
     write: (key: string, send: () => Promise<void>) => {
       writes += 1;
       send()

@@ -3,12 +3,10 @@
  * Backup tools such as Velero read and restore them there. These paths are only bind mounts. The data stays
  * in the pods' directory.
  */
-
-import { chmodSync, mkdirSync } from 'node:fs';
 import path from 'node:path';
 import { namesIn } from '../../../base/files/optional-files.ts';
 import type { AskHelper } from '../../../base/helper.ts';
-import { existsSync } from '../../../base/host/files.ts';
+import { chmodSync, existsSync, mkdirSync } from '../../../base/host/files.ts';
 import type { Volume } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { PodPaths } from '../pods/paths.ts';
 

@@ -25,8 +25,8 @@ export function openNominations(state: ClusterState) {
       return displaced;
     },
     /**
-     * Calls `decide` with nominated pods temporarily added to the cluster state, so that `pod` cannot take room
-     * that is reserved for them.
+     * Calls `decide` with nominated pods temporarily added to the cluster state, so that `pod` cannot take
+     * room that is reserved for them.
      */
     respect: <Result>(pod: PodFacts, decide: () => Result) => {
       const others = [...nominated.values()].filter(
