@@ -5,15 +5,12 @@
  */
 
 import { readTunnelName, saveTunnelName, tunnelKeyFile } from '../../base/files/tunnel-files.ts';
-import type { Problem } from '../../base/problems/problem.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { eventRecorder } from '../client/machinery/record-events.ts';
-import { type Blocking, type BlockingOptions, runBlocking } from './blocking/run-blocking.ts';
+import { type BlockingOptions, runBlocking } from './blocking/run-blocking.ts';
 import type { NetworkContext } from './context.ts';
 import { type BackupTransport, followBackupServer } from './dns/backup-server.ts';
-import type { DnsSocket } from './dns/dns-server.ts';
-import type { InternalPods } from './dns/internal-pods.ts';
-import type { NameServer } from './dns/machine-dns.ts';
+import type { DnsOptions } from './dns/run-dns.ts';
 import { runDns } from './dns/run-dns.ts';
 import { type KeptTables, keepTables } from './kept-tables.ts';
 import { ingressSourceOf, type NodeRange, rangesOfNode } from './node-network.ts';
@@ -33,16 +30,9 @@ export interface NetworkOptions
   readonly api: ApiClient;
   /** The directory for this node's WireGuard key. */
   readonly dataDirectory: string;
-  readonly dns: {
-    readonly sockets: readonly DnsSocket[];
-    /** The name servers for names outside of the cluster. Default: those of this machine. */
-    readonly nameServers?: () => readonly NameServer[];
-    readonly isInternal?: InternalPods['has'];
-    readonly namespaceOf?: InternalPods['namespaceOf'];
+  readonly dns: Pick<DnsOptions, 'sockets' | 'nameServers' | 'isInternal' | 'namespaceOf' | 'onPorts'> & {
     /** Default: UDP sockets. */
     readonly backup?: BackupTransport;
-    /** Called once, when the server is ready, with the port of each socket. */
-    readonly onPorts?: (ports: readonly number[]) => void;
   };
 }
 
@@ -59,18 +49,10 @@ export interface SharedNetwork {
   readonly machines: Machines;
 }
 
-export interface RunningNetwork extends Pick<Machines, 'isRunning'> {
-  readonly shared: SharedNetwork;
-  readonly blocking: Blocking;
-  readonly problems: () => readonly Problem[];
-  /** Writes the tunnel's settings and routes again. */
-  readonly repairTunnel: () => void;
-  /** Makes the other nodes drop the endpoints of this machine, because it shuts down. */
-  readonly leave: () => Promise<void>;
-}
+export type RunningNetwork = ReturnType<typeof runNetwork>;
 
 /** Returns at once, and runs until `signal` aborts. */
-export function runNetwork(options: NetworkOptions): RunningNetwork {
+export function runNetwork(options: NetworkOptions) {
   const { podRanges, informers, dns, dataDirectory, ask } = options;
   const tunnel = readTunnelName(dataDirectory);
   saveTunnelName(dataDirectory, tunnel);
@@ -99,8 +81,10 @@ export function runNetwork(options: NetworkOptions): RunningNetwork {
     shared: { ranges, ingressSources, siteNames, tables, services: context.services, machines: members },
     blocking,
     problems,
+    /** Writes the tunnel's settings and routes again. */
     repairTunnel,
     isRunning: members.isRunning,
+    /** Makes the other nodes drop the endpoints of this machine, because it shuts down. */
     leave: async () => {
       await ask({ operation: 'nft', input: ranges.map((range) => silence(range, probePort)).join('') });
     },

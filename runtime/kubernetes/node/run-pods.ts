@@ -4,6 +4,8 @@
  * is left to do. (pkg/kubelet: syncLoop)
  */
 
+import { chmodSync, mkdirSync, statSync } from 'node:fs';
+import type { Log } from '../../base/logging/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { problemOf, thisNode } from '../../base/problems/problem.ts';
@@ -17,20 +19,17 @@ import { resources } from '../client/object-ref.ts';
 import { watchUnkeptData } from './docker/unkept-data.ts';
 import { CriError } from './engine/cri-error.ts';
 import { keepRoom } from './keep-room.ts';
-import { makeLogDirectory } from './logs/log-directory.ts';
+import type { RunPodsOptions } from './pod-parts.ts';
 import { openPodParts, type PodParts } from './pod-parts.ts';
-import { expireTokens } from './pods/expire-tokens.ts';
-import { followEngine } from './pods/follow-engine.ts';
-import { pacer } from './pods/pace.ts';
 import { PlannedStop } from './pods/planned-stop.ts';
+import { followEngine } from './pods/pod-engine.ts';
+import { expireTokens } from './pods/read-sources.ts';
 import { podsWithFiles } from './pods/remove-leftovers.ts';
 import { stopPods } from './pods/stop-pods.ts';
-import type { UseReports } from './pressure/resource-use.ts';
-import type { RunPodsOptions } from './run-pods-options.ts';
 import type { StatsSources } from './stats/pod-records.ts';
 import { isOutage, maxRetryMilliseconds } from './status/status-writer.ts';
 import { StuckPods } from './status/stuck-pods.ts';
-import { syncPod } from './sync-pod.ts';
+import { pacer, syncPod } from './sync-pod.ts';
 
 /**
  * The number of pods that the node processes concurrently. It is higher than a node's maximum number of pods,
@@ -38,48 +37,32 @@ import { syncPod } from './sync-pod.ts';
  */
 const workers = 200;
 
-export interface RunningPods {
-  /** Returns full sentences for `trivet status`. */
-  readonly problems: () => readonly Problem[];
-  readonly use: UseReports;
-  readonly stats: StatsSources;
-  /** Ends all containers before the machine shuts down. Abort the signal of `runPods` first. */
-  readonly stopAll: (limitMilliseconds: number) => Promise<void>;
-  readonly planned: PlannedStop;
-}
+export type RunningPods = ReturnType<typeof runPods>;
 
 /** The pods that are assigned to this node. */
 export function podsOfNode(informers: Informers, nodeName: string): Informer<Pod> {
   return informers.of(resources.pods, { fieldSelector: `spec.nodeName=${nodeName}` });
 }
 
-export function runPods(options: RunPodsOptions): RunningPods {
-  const { directories, clock, log, signal, csi } = options;
+export function runPods(options: RunPodsOptions) {
+  const { directories, clock, log, csi } = options;
   makeLogDirectory(directories.logs, log);
   const onChange = (uid: string): void => queue.add(uid);
   const parts = openPodParts(options, onChange);
-  const { duties, meters, podEngine, tokens, ask } = parts;
-  const { engine } = duties;
-  const stuck = new StuckPods(duties.tell, clock.now);
-  const { ends } = parts.actor;
-  const planned = new PlannedStop({
-    engine,
-    directories,
-    ends,
-    pods: parts.allPods,
-    onResume: onChange,
-    clock,
-    log,
-    signal,
-  });
+  const { meters, podEngine } = parts;
+  const stuck = new StuckPods(parts.tell, clock.now);
+  const planned = new PlannedStop({ ...parts, pods: parts.allPods, onResume: onChange });
   const queue = openPodQueue(options, parts, stuck, planned);
-  void expireTokens({ ...duties, tokens, keyIds: options.tokenKeyIds });
+  void expireTokens({ ...parts, keyIds: options.tokenKeyIds });
   const all = () => meters.relist(podEngine.all());
-  void followEngine({ engine, podEngine: { ...podEngine, all }, clock, signal }, onChange);
-  const { use, diskWarnings } = keepRoom(options, parts);
-  const unkeptData = watchUnkeptData({ pods: parts.activePods, directories, ask, clock, signal });
+  void followEngine({ ...parts, podEngine: { ...podEngine, all } });
+  const { use, diskWarnings } = keepRoom(parts);
+  const unkeptData = watchUnkeptData(parts);
+  const volumesOf = (pod: Pod) => parts.volumes.of(pod);
+  const stats: StatsSources = { ...parts, workMetrics: meters.metrics, volumesOf };
   return {
-    problems: () => [
+    /** Returns full sentences for `trivet status`. */
+    problems: (): readonly Problem[] => [
       ...diskWarnings().map((text) => problemOf('DiskFull', thisNode, text)),
       ...listedProblems('PodStuck', thisNode, stuck.warnings()),
       ...(csi?.problems() ?? []),
@@ -88,29 +71,20 @@ export function runPods(options: RunPodsOptions): RunningPods {
     ],
     use,
     planned,
-    stats: {
-      records: parts.records,
-      workMetrics: meters.metrics,
-      volumesOf: (pod) => parts.volumes.of(pod),
-      allocatable: parts.allocatable,
-      engine,
-      directories,
-      ask,
-    },
-    stopAll: (limitMilliseconds) =>
-      stopPods({ engine, pods: parts.allPods(), directories, clock, log, limitMilliseconds, csi }),
+    stats,
+    /** Ends all containers before the machine shuts down. Abort the signal of `runPods` first. */
+    stopAll: (limitMilliseconds: number) => stopPods({ ...parts, pods: parts.allPods(), limitMilliseconds }),
   };
 }
 
 /** The queue gets each pod that changes in the API, and each pod that has left files on the node. */
 function openPodQueue(options: RunPodsOptions, parts: PodParts, stuck: StuckPods, planned: PlannedStop) {
   const { pods, services, directories, clock, log, signal } = options;
-  const { findPod, meters } = parts;
-  const { ends, images } = parts.actor;
+  const { findPod, meters, ends, images } = parts;
   const ready = Promise.all([pods.synced, services.synced]);
   const pace = pacer();
   const work = (uid: string): Promise<void> =>
-    ready.then(() => syncPod({ options, parts, queue, pace, planned }, uid));
+    ready.then(() => syncPod({ parts, queue, pace, planned }, uid));
   const queue = openWorkQueue({
     clock,
     workers,
@@ -137,13 +111,25 @@ function openPodQueue(options: RunPodsOptions, parts: PodParts, stuck: StuckPods
     for (const { metadata, spec } of pods.lister.all()) {
       if (devicesOfPod(spec).length === 0) continue;
       // A container that waits for its device need not wait for the end of its back-off.
-      parts.observer.problems.forget(metadata.uid ?? '');
+      parts.problems.forget(metadata.uid ?? '');
       queue.add(metadata.uid ?? '');
     }
   });
-  const queueAll = (): void => {
-    for (const uid of [...podsWithFiles(directories), ...(options.csi?.pods() ?? [])]) queue.add(uid);
-  };
-  queueAll();
+  for (const uid of [...podsWithFiles(directories), ...(options.csi?.pods() ?? [])]) queue.add(uid);
   return queue;
+}
+
+/**
+ * Creates the directory for the logs of all pods. The node measures its disk before any pod has run. Never
+ * throws, because pods must end on a full disk too.
+ */
+function makeLogDirectory(directory: string, log: Log): void {
+  try {
+    mkdirSync(directory, { recursive: true });
+    // The agent's umask leaves this mode. As with a kubelet, collectors in the agent's group may read logs.
+    const { mode, gid } = statSync(directory);
+    if ((mode & 0o7777) === 0o700 && gid === process.getgid?.()) chmodSync(directory, 0o750);
+  } catch (error) {
+    log.warn({ directory, error: messageOf(error) }, 'the directory for logs could not be created');
+  }
 }

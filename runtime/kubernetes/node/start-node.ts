@@ -7,11 +7,9 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { backoff } from '../../base/backoff.ts';
 import { readBootId } from '../../base/boot-id.ts';
-import type { Clock } from '../../base/clock.ts';
 import { pause } from '../../base/clock.ts';
 import { addressIn, ipv6Ranges, serviceNumbers } from '../../base/cluster-network.ts';
 import { askHelper } from '../../base/helper.ts';
-import type { Log } from '../../base/logging/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { problemOf, thisNode } from '../../base/problems/problem.ts';
@@ -23,7 +21,7 @@ import type { ApiServer } from '../apiserver/http/api-server.ts';
 import { resources } from '../client/object-ref.ts';
 import type { CountedResources } from '../controllers/nodes/node-object.ts';
 import { conntrackProblems } from '../network/conntrack-problems.ts';
-import { inheritedSockets } from '../network/dns/inherited-sockets.ts';
+import { inheritedSockets } from '../network/dns/dns-server.ts';
 import { InternalPods } from '../network/dns/internal-pods.ts';
 import type { Members } from '../network/members.ts';
 import { probePaths } from '../network/paths/probe-paths.ts';
@@ -33,7 +31,6 @@ import type { LocalPods } from './connections/local-pods.ts';
 import type { Machine } from './container/resources.ts';
 import { zoneFileOf } from './container/time-zone.ts';
 import { CsiGate } from './csi/gate.ts';
-import { makeKubeletDirectories } from './devices/kubelet-directories.ts';
 import { machineDevices } from './devices/named/machine-devices.ts';
 import { NamedDevices } from './devices/named/named-devices.ts';
 import { NodeDevices } from './devices/node-devices.ts';
@@ -44,17 +41,18 @@ import { followObjects } from './local-copy/follow-objects.ts';
 import { type KeepCopyOptions, keepCopy } from './local-copy/keep-copy.ts';
 import type { LocalCopy } from './local-copy/local-copy.ts';
 import { Quorum, type QuorumSource } from './local-copy/quorum.ts';
-import { sandboxLister } from './network/list-sandboxes.ts';
 import type { NodeNetwork } from './network/node-network.ts';
 import { hasPodNetwork, preparePodNetwork } from './network/pod-network.ts';
-import { policyGate } from './network/policy-gate.ts';
+import { policyGate, sandboxLister } from './network/policy-gate.ts';
 import { nodeClients } from './node-clients.ts';
 import { isShuttingDown } from './pods/is-shutting-down.ts';
+import type { PodDirectories } from './pods/paths.ts';
 import { PodFreezer } from './pods/pod-freezer.ts';
 import { readKernelFile } from './pressure/kernel-files.ts';
 import { EngineGuard } from './repair/engine-guard.ts';
 import { type RunningPods, runPods } from './run-pods.ts';
 import { keepLocalVolumes } from './volumes/keep-local-volumes.ts';
+import { makeKubeletDirectories } from './volumes/kubelet-layout.ts';
 import { VolumeDrivers } from './volumes/volume-driver.ts';
 
 export interface NodePaths {
@@ -75,7 +73,8 @@ export interface NodePaths {
   readonly kubelet: string;
 }
 
-export interface NodeOptions {
+export interface NodeOptions
+  extends Pick<NetworkOptions, 'blocked' | 'floating' | 'proxyHealthAddress' | 'clock' | 'log'> {
   readonly server: Pick<ApiServer, 'handleAs'>;
   readonly serving: QuorumSource;
   readonly localCopy: Pick<KeepCopyOptions, 'files' | 'isWanted'>;
@@ -93,17 +92,12 @@ export interface NodeOptions {
   /** The setting in force. */
   readonly registries: () => readonly Registry[];
   readonly timeZone?: () => string | undefined;
-  readonly blocked: NetworkOptions['blocked'];
-  readonly floating?: NetworkOptions['floating'];
-  readonly proxyHealthAddress?: string;
   readonly managementPorts: readonly number[];
   /** The sysctls that pods may set besides the safe ones. */
   readonly allowedSysctls: readonly string[];
   /** The IDs of the keys whose service account tokens the API accepts. */
   readonly tokenKeyIds: () => readonly string[];
   readonly machine: Machine;
-  readonly clock: Clock;
-  readonly log: Log;
 }
 
 export interface NodeRanges {
@@ -123,35 +117,7 @@ export interface ObservedNode {
   readonly allocatable: Readonly<Record<string, string>>;
 }
 
-export interface RunningNode {
-  /** Resolves when the node's network runs. Its informers may sync later. */
-  readonly network: Promise<NodeNetwork>;
-  /** The version of the engine, for example `containerd://1.7.24`; '' while it does not answer. */
-  readonly engineVersion: () => string;
-  /** The reason why this node cannot run containers now; '' if it can. */
-  readonly problem: () => string;
-  readonly problems: () => readonly Problem[];
-  /** Whether another machine still runs its pods, although its agent may be offline. */
-  readonly isRunning: (nodeName: string) => boolean;
-  readonly devices: () => CountedResources;
-  readonly deviceDefinitions: () => ReadonlyMap<string, DeviceDefinition>;
-  /** Null until the pods run. */
-  readonly use: () => RunningPods['use'] | null;
-  readonly stats: () => RunningPods['stats'] | null;
-  readonly freezer: PodFreezer;
-  readonly useSiteSource: (source: SiteSource) => void;
-  /** Resolves when the unpacked images will outlast a restart of the machine. */
-  readonly secureImages: () => Promise<void>;
-  readonly localPods: () => LocalPods;
-  readonly volumeDrivers: VolumeDrivers;
-  /** Ends the pods before a planned restart (`pods/planned-stop.ts`). */
-  readonly stopPods: (holdMilliseconds: number) => Promise<void>;
-  /**
-   * Stops the agent's work for containers. The pods keep running, unless the machine is shutting down. In
-   * that case, they get `shutdownMilliseconds` to end.
-   */
-  readonly stop: () => Promise<void>;
-}
+export type RunningNode = ReturnType<typeof startNode>;
 
 interface NodeState {
   readonly copy: LocalCopy;
@@ -167,9 +133,8 @@ interface NodeState {
   connected: Awaited<ReturnType<typeof connect>> | null;
 }
 
-/** The pause between attempts to start grows by this step, up to the limit. */
-const retryStepMilliseconds = 25;
-const maxRetryMilliseconds = 1_000;
+/** The pauses between attempts to start, in milliseconds. */
+const retryPauses = { first: 25, max: 1_000, growth: 'linear' } as const;
 /** systemd gives the agent 30 seconds to stop. The starts below and the rest of the agent need 10. */
 const shutdownMilliseconds = 20_000;
 /** A stopping agent waits this long for containers that are just being started. */
@@ -181,7 +146,7 @@ const maxObservationMilliseconds = 1_000;
 const selfKey = 'self//';
 const allOnline: Members = { isOnline: () => true, listen: () => {} };
 
-export function startNode(options: NodeOptions): RunningNode {
+export function startNode(options: NodeOptions) {
   const { paths, clock, log } = options;
   mkdirSync(path.dirname(paths.request), { recursive: true });
   writeFileSync(paths.request, '');
@@ -232,20 +197,19 @@ export function startNode(options: NodeOptions): RunningNode {
         if (state.problem !== messageOf(error))
           log.info({ error: messageOf(error) }, 'containers cannot run yet');
         state.problem = messageOf(error);
-        const wait = backoff(attempt - 1, {
-          first: retryStepMilliseconds,
-          max: maxRetryMilliseconds,
-          growth: 'linear',
-        });
+        const wait = backoff(attempt - 1, retryPauses);
         await pause(clock, wait, signal);
       }
     }
   };
   void run();
   return {
+    /** Resolves when the node's network runs. Its informers may sync later. */
     network: state.network.promise,
     volumeDrivers: state.volumeDrivers,
+    /** The version of the engine, for example `containerd://1.7.24`; '' while it does not answer. */
     engineVersion: () => state.version,
+    /** The reason why this node cannot run containers now; '' if it can. */
     problem: () => (pods === null && state.guard.failure) || state.problem,
     problems: () => {
       if (pods === null || state.problem === '')
@@ -262,23 +226,31 @@ export function startNode(options: NodeOptions): RunningNode {
         ];
       return [problemOf('NodeNotReady', thisNode, `This node is not ready: ${state.problem}`)];
     },
-    isRunning: (name) =>
+    /** Whether another machine still runs its pods, although its agent may be offline. */
+    isRunning: (name: string) =>
       state.connected?.network.isRunning(name) ?? clock.now() - beganMilliseconds < firstProbeMilliseconds,
-    devices: () => state.devices?.counts() ?? {},
-    deviceDefinitions: () => state.connected?.named.definitions() ?? new Map(),
+    devices: (): CountedResources => state.devices?.counts() ?? {},
+    deviceDefinitions: () => state.connected?.named.definitions() ?? new Map<string, DeviceDefinition>(),
+    /** Null until the pods run. */
     use: () => pods?.use ?? null,
     stats: () => pods?.stats ?? null,
     freezer: state.freezer,
-    useSiteSource: (source) => {
+    useSiteSource: (source: SiteSource) => {
       state.site = source;
     },
+    /** Resolves when the unpacked images will outlast a restart of the machine. */
     secureImages: () => state.guard.secureImages(),
-    localPods: () => ({
+    localPods: (): LocalPods => ({
       engine,
-      directories: { pods: paths.pods, logs: paths.logs, kubelet: paths.kubelet },
+      directories: directoriesOf(paths),
       nowMilliseconds: clock.wallNow,
     }),
-    stopPods: async (holdMilliseconds) => await pods?.planned.stop(holdMilliseconds),
+    /** Ends the pods before a planned restart (`pods/planned-stop.ts`). */
+    stopPods: async (holdMilliseconds: number) => await pods?.planned.stop(holdMilliseconds),
+    /**
+     * Stops the agent's work for containers. The pods keep running, unless the machine is shutting down. In
+     * that case, they get `shutdownMilliseconds` to end.
+     */
     stop: async () => {
       ending.abort();
       const endMilliseconds = clock.now() + finishStartsMilliseconds + shutdownMilliseconds;
@@ -297,6 +269,10 @@ export function startNode(options: NodeOptions): RunningNode {
       await kept.closed;
     },
   };
+}
+
+function directoriesOf({ pods, logs, kubelet }: NodePaths): PodDirectories {
+  return { pods, logs, kubelet };
 }
 
 function timeZoneProblems(zone: string | undefined): readonly Problem[] {
@@ -320,24 +296,17 @@ async function start(
   const { runtimeName, runtimeVersion } = await engine.version({});
   makeKubeletDirectories(paths.kubelet);
   state.connected ??= await connect(options, engine, state, signal);
-  const { own, api, volumes, master, ask, objects, network, policies, named, dnsAddress } = state.connected;
+  const { own, context, objects, network, policies, named, dnsAddress } = state.connected;
   await network.blocking.written;
-  keepLocalVolumes({ volumes, api, nodeName: own.name, podsDirectory: paths.pods, ask, clock, log, signal });
-  const directories = { pods: paths.pods, logs: paths.logs, kubelet: paths.kubelet };
+  keepLocalVolumes({ ...context, podsDirectory: paths.pods });
   const csi = new CsiGate({
-    nodeName: own.name,
-    api,
-    master,
-    directories,
-    ask,
-    clock,
-    log,
-    signal,
+    ...context,
     follow: objects.forNetwork.follow,
     recordDirectory: path.join(path.dirname(paths.pods), 'csi'),
     markDirectory: path.join(path.dirname(paths.network), 'csi-mounted'),
   });
   state.devices = new NodeDevices({
+    ...context,
     registerDriver: async (...plugin) => await (await csi.open()).register(...plugin),
     kubeletDirectory: paths.kubelet,
     checkpointFile: path.join(path.dirname(paths.pods), 'devices.json'),
@@ -345,25 +314,20 @@ async function start(
     pods: () => objects.forPods.pods.lister.all(),
     onChange: options.onChange,
     named,
-    log,
-    signal,
   });
   state.devices.listen();
-  state.guard.reports.publishTo(api, own.name, signal);
+  state.guard.reports.publishTo(context.api, own.name, signal);
   let observed = { node: own, atMilliseconds: Number.NEGATIVE_INFINITY };
   const pods = runPods({
+    ...context,
+    ...objects.forPods,
     guard: state.guard,
     freezer: state.freezer,
-    nodeName: own.name,
-    api,
-    ...objects.forPods,
-    volumeReader: volumes,
+    volumeReader: context.volumes,
     volumeDrivers: state.volumeDrivers,
     engineSocket: paths.engine,
     shims: { state: path.dirname(paths.engine), root: '/' },
     engine,
-    ask,
-    directories,
     csi,
     networkDirectory: paths.network,
     policyGate: policyGate(policies, state.connected.internalPods),
@@ -375,7 +339,7 @@ async function start(
       socket: paths.engine,
       directory: paths.registries,
       registries,
-      logins: master,
+      logins: context.master,
       site: () => state.site,
     },
     node: () => {
@@ -384,9 +348,6 @@ async function start(
       const { addresses, allocatable } = observed.node;
       return { hostAddresses: addresses, allocatable, machine, dnsAddress, timeZone: options.timeZone?.() };
     },
-    clock,
-    log,
-    signal,
   });
   state.version = `${runtimeName}://${runtimeVersion.replace(/^v/, '')}`;
   state.problem = '';
@@ -409,94 +370,60 @@ async function connect(
   if (podRange === null || services === null)
     throw new Error(problem || 'the cluster has not chosen the addresses of its pods yet');
   const { copy, quorum } = state;
-  const { api, reader, volumes, master } = nodeClients(server, own.name, quorum);
+  const clients = nodeClients(server, own.name, quorum);
   const ask = (request: Parameters<typeof askHelper>[0]) => askHelper(request, paths.helper);
-  const podRanges = await preparePodNetwork(copy.withFallback(api), own.name, paths.network, ask);
+  const podRanges = await preparePodNetwork(copy.withFallback(clients.api), own.name, paths.network, ask);
+  const directories = directoriesOf(paths);
+  const context = { ...clients, nodeName: own.name, directories, ask, copy, quorum, clock, log, signal };
   const objects = followObjects({
-    nodeName: own.name,
-    clients: { api, reader, master },
-    copy,
-    quorum,
+    ...context,
     addressDirectory: path.join(path.dirname(paths.network), 'addresses'),
     hostAddresses: () => (observe() ?? own).addresses,
-    clock,
-    log,
-    signal,
   });
   const internalPods = new InternalPods(objects.forNetwork.follow, signal);
+  const serviceRanges = [services, ipv6Ranges.services];
   const network = runNetwork({
-    nodeName: own.name,
+    ...options,
+    ...context,
     podRanges,
-    serviceRanges: [services, ipv6Ranges.services],
+    serviceRanges,
     sharesServiceRange: () => ranges().isShared,
     ...objects.forNetwork,
-    api,
     members,
-    ask,
-    blocked: options.blocked,
-    floating: options.floating,
-    proxyHealthAddress: options.proxyHealthAddress,
-    managementPorts: options.managementPorts,
     dataDirectory: path.dirname(paths.pods),
     dns: {
       sockets: inheritedSockets(process.env, process.pid),
       isInternal: internalPods.has,
       namespaceOf: internalPods.namespaceOf,
     },
-    clock,
-    log,
-    signal,
   });
-  const shared = {
+  const shared = { ...context, ...network.shared, ...objects.forNetwork, podRanges };
+  const listSandboxes = sandboxLister(engine);
+  const policies = new Policies({ ...shared, serviceRanges, api: clients.master, listSandboxes });
+  state.network.resolve({
     ...network.shared,
     ...objects.forNetwork,
     nodeName: own.name,
     podRanges,
     ask,
     quorum,
-  };
-  const listSandboxes = sandboxLister(engine);
-  const policies = new Policies({
-    ...shared,
-    serviceRanges: [services, ipv6Ranges.services],
-    api: master,
-    listSandboxes,
-    clock,
-    log,
-    signal,
   });
-  state.network.resolve(shared);
   const dnsAddress = addressIn(services, serviceNumbers.dns);
   const repair = (): void => {
     network.repairTunnel();
     options.onBlocked?.();
   };
-  const probes = probePaths({ ...shared, members, dnsAddress, repair, clock, log, signal });
+  const probes = probePaths({ ...shared, members, dnsAddress, repair });
   const selection = { fieldSelector: `metadata.namespace=${deviceNamespace}`, labelSelector: deviceLabel };
   const named = new NamedDevices({
+    ...context,
     definitions: objects.forNetwork.follow('devices', resources.configMaps, selection, signal),
     machine: machineDevices(),
     specFile: path.join(path.dirname(paths.network), 'cdi/devices.json'),
     engineVersion: () => state.version,
-    clock,
-    log,
-    signal,
   });
   named.listen(options.onChange);
-  return {
-    own,
-    api,
-    volumes,
-    master,
-    ask,
-    objects,
-    network,
-    policies,
-    internalPods,
-    probes,
-    named,
-    dnsAddress,
-  };
+  return { own, context, objects, network, policies, internalPods, probes, named, dnsAddress };
 }
 
 /** A node without a replica learns its own name and addresses only from the leader. */

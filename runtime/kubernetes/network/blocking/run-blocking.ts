@@ -14,16 +14,9 @@ export interface BlockingOptions extends NetworkContext {
   readonly blocked: () => readonly Destination[];
 }
 
-export interface Blocking {
-  /** Resolves after the first attempt to write the rules. Pods must not start earlier. */
-  readonly written: Promise<void>;
-  /** Returns full sentences for `trivet status`. */
-  readonly warnings: () => readonly string[];
-}
-
 const everyMilliseconds = 2_000;
 
-export function runBlocking({ blocked, informers, tables, clock, log, signal }: BlockingOptions): Blocking {
+export function runBlocking({ blocked, informers, tables, clock, log, signal }: BlockingOptions) {
   const nodes = informers.of(resources.nodes);
   const first = Promise.withResolvers<void>();
   let written = '';
@@ -46,19 +39,19 @@ export function runBlocking({ blocked, informers, tables, clock, log, signal }: 
     }
     problem = '';
   };
-  void (async () => {
+  void repeat({ clock, signal, everyMilliseconds }, async () => {
     await nodes.synced;
-    await repeat({ clock, signal, everyMilliseconds }, async () => {
-      await write().catch((error: unknown) => {
-        const before = problem;
-        problem = `The setting cluster.blockedForPods is not in force on this node: ${messageOf(error)}`;
-        if (before === '' && !signal.aborted) log.warn(problem);
-      });
-      first.resolve();
+    await write().catch((error: unknown) => {
+      const before = problem;
+      problem = `The setting cluster.blockedForPods is not in force on this node: ${messageOf(error)}`;
+      if (before === '' && !signal.aborted) log.warn(problem);
     });
-  })();
+    first.resolve();
+  });
   return {
+    /** Resolves after the first attempt to write the rules. Pods must not start earlier. */
     written: first.promise,
+    /** Returns full sentences for `trivet status`. */
     warnings: () => [problem].filter(Boolean),
   };
 }

@@ -18,13 +18,7 @@ export interface BackupTransport {
   readonly sendHeartbeat: (address: string) => void;
 }
 
-export interface BackupServer {
-  /** The address of the other node in the pod network. Null if none has answered. */
-  readonly address: () => string | null;
-  readonly listen: (listener: () => void) => void;
-  /** Resolves after the first check. */
-  readonly checked: Promise<void>;
-}
+export type BackupServer = ReturnType<typeof followBackupServer>;
 
 const heartbeatMilliseconds = 1_000;
 const checkMilliseconds = 5_000;
@@ -39,7 +33,7 @@ export function followBackupServer(
   options: NetworkContext,
   isListening: () => boolean,
   transport: BackupTransport = realTransport(options.signal),
-): BackupServer {
+) {
   const { serviceRanges, informers, clock, signal } = options;
   const services = dnsAddressesOf(serviceRanges).filter((address) => isIPv4(address));
   const listeners: (() => void)[] = [];
@@ -58,21 +52,21 @@ export function followBackupServer(
   const checked = Promise.withResolvers<void>();
   const everyMilliseconds = () =>
     backup === null && candidates(options).length > 0 ? searchMilliseconds : checkMilliseconds;
-  void (async () => {
+  void repeat({ clock, signal, everyMilliseconds }, async () => {
     await informers.of(resources.nodes).synced;
-    await repeat({ clock, signal, everyMilliseconds }, async () => {
-      const before: string | null = backup;
-      backup = await choose();
-      checked.resolve();
-      if (backup !== before) for (const listener of listeners) listener();
-    });
-  })();
+    const before: string | null = backup;
+    backup = await choose();
+    checked.resolve();
+    if (backup !== before) for (const listener of listeners) listener();
+  });
   void repeat({ clock, signal, everyMilliseconds: heartbeatMilliseconds }, () => {
     if (backup !== null && isListening()) for (const service of services) transport.sendHeartbeat(service);
   });
   return {
-    address: () => backup,
-    listen: (listener) => void listeners.push(listener),
+    /** The address of the other node in the pod network. Null if none has answered. */
+    address: (): string | null => backup,
+    listen: (listener: () => void) => void listeners.push(listener),
+    /** Resolves after the first check. */
     checked: checked.promise,
   };
 }

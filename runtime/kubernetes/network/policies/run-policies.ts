@@ -1,14 +1,16 @@
 /** Keeps the kernel's rules in step with the NetworkPolicies, and holds new pods back until they are. */
-import { type Clock, pause } from '../../../base/clock.ts';
+import { pause } from '../../../base/clock.ts';
+import { HelperError } from '../../../base/helper.ts';
 import { messageOf } from '../../../base/message-of.ts';
+import { within, withTimeLimit } from '../../../base/within.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { openWorkQueue, type WorkQueue } from '../../client/machinery/work-queue.ts';
 import type { NetworkContext } from '../context.ts';
+import type { WriteRules } from '../kept-tables.ts';
 import { networkPolicies, type ObserverOptions, PolicyObserver } from './observe-policies.ts';
 import { identityOf, linkOf, type Sandbox } from './peers.ts';
 import { isolates, planPolicies } from './plan-policies.ts';
-import { PolicyTable } from './policy-table.ts';
-import { noRules } from './ruleset.ts';
+import { changesText, deletion, noRules, type Ruleset, table } from './ruleset.ts';
 
 export interface PoliciesOptions
   extends ObserverOptions,
@@ -79,9 +81,12 @@ export class Policies {
     this.#observer.expireSandboxes();
     await this.#catchUp(pod.namespace);
     if (!this.#hasPolicies()) return;
-    await within(this.#options.clock, admitMilliseconds, this.#cover(sandbox)).catch((error: unknown) => {
-      if (this.#observer.policies.lister.all().some((policy) => isolates(policy, pod))) throw error;
-    });
+    const whyLate = () => new Error(`no result after ${admitMilliseconds / 1000} s`);
+    await withTimeLimit(this.#options.clock, admitMilliseconds, this.#cover(sandbox), whyLate).catch(
+      (error: unknown) => {
+        if (this.#observer.policies.lister.all().some((policy) => isolates(policy, pod))) throw error;
+      },
+    );
   }
 
   #hasPolicies(): boolean {
@@ -97,7 +102,7 @@ export class Policies {
     const of = { ...networkPolicies, namespace, metadataOnly: true };
     const stored = quorum.isLost
       ? null
-      : await within(clock, apiMilliseconds, api.list(of)).catch(() => null);
+      : await within(apiMilliseconds, api.list(of), clock).catch(() => null);
     const versions = stored?.items.map(({ metadata }) => metadata.resourceVersion ?? '') ?? [];
     const endMilliseconds = clock.now() + admitMilliseconds;
     while (!hasSynced() || !versions.every(hasReached)) {
@@ -135,11 +140,36 @@ export class Policies {
   }
 }
 
-function within<Result>(clock: Clock, milliseconds: number, work: Promise<Result>): Promise<Result> {
-  return new Promise((resolve, reject) => {
-    const cancel = clock.after(milliseconds, () =>
-      reject(new Error(`no result after ${milliseconds / 1000} s`)),
-    );
-    work.then(resolve, reject).finally(cancel);
-  });
+/** Writes plans to the kernel's table, and remembers its content. Await each call before the next one. */
+export class PolicyTable {
+  readonly #send: WriteRules;
+  /** Null if the content is unknown. */
+  #written: Ruleset | null = null;
+
+  constructor(send: WriteRules) {
+    this.#send = send;
+  }
+
+  get hasRules(): boolean {
+    return this.#written?.chains.size !== 0;
+  }
+
+  /** If this rejects, the previous rules stay in force. */
+  async write(next: Ruleset): Promise<void> {
+    const input = changesText(this.#written, next);
+    if (input === '') return;
+    this.#written = null;
+    const tables = next.chains.size === 0 ? [] : [table];
+    await this.#send(input, tables).catch((error: unknown) => {
+      if (!(error instanceof HelperError) || error.code !== 'EIO') throw error;
+      // Another program or version has changed the table.
+      return this.#send(deletion + changesText(null, next), tables);
+    });
+    this.#written = next;
+  }
+
+  /** Makes the next `write` write everything. */
+  forget(): void {
+    this.#written = null;
+  }
 }

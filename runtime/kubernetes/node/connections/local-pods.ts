@@ -1,5 +1,6 @@
 /** Answers requests for the logs and processes of pods that run on this node. */
 import path from 'node:path';
+import { namesIn } from '../../../base/files/optional-files.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { ApiError } from '../../api/status.ts';
@@ -8,12 +9,11 @@ import { readFlag } from '../../apiserver/request/flags.ts';
 import type { CriClient } from '../engine/cri-client.ts';
 import { type CriMessage, cri } from '../engine/cri-messages.ts';
 import { openStream, type StreamRequest } from '../engine/streams.ts';
-import { namesIn } from '../logs/log-files.ts';
-import { streamLog } from '../logs/stream-log.ts';
+import { type LogOptions, streamLog } from '../logs/stream-log.ts';
+import { reportedStatus } from '../plan/observed.ts';
 import { podUidLabel } from '../pods/labels.ts';
 import { logPath, type PodDirectories, podPathsOf } from '../pods/paths.ts';
 import { chooseContainer } from './choose-container.ts';
-import { readLogOptions } from './log-options.ts';
 
 export interface LocalPods {
   readonly engine: CriClient;
@@ -35,7 +35,7 @@ export async function serveLog(local: LocalPods, pod: Pod, { query }: HttpReques
   const known = runs.map(({ id, metadata }) => ({ id, restarts: metadata?.attempt ?? 0 }));
   // While a container waits for its restart, the previous run is the one that has just crashed.
   const hasCrashed =
-    statusOf(pod, name)?.lastState?.terminated?.containerID === `containerd://${known[0]?.id}`;
+    reportedStatus(pod, name)?.lastState?.terminated?.containerID === `containerd://${known[0]?.id}`;
   const run = (known.length > 0 ? known : removedRuns(path.join(logs, name)))[
     isPrevious && !hasCrashed ? 1 : 0
   ];
@@ -81,17 +81,10 @@ function engineFailed(error: unknown): never {
   throw new ApiError('ServiceUnavailable', `${what}: try again in a moment, or see "trivet status"`);
 }
 
-function statusOf({ status = {} }: Pod, name: string) {
-  const { containerStatuses = [], initContainerStatuses = [], ephemeralContainerStatuses = [] } = status;
-  return [...containerStatuses, ...initContainerStatuses, ...ephemeralContainerStatuses].find(
-    (one) => one.name === name,
-  );
-}
-
 function noLog(pod: Pod, name: string, isPrevious: boolean): ApiError {
   const of = `container "${name}" in pod "${pod.metadata?.name}"`;
   if (isPrevious) return new ApiError('BadRequest', `previous terminated ${of} not found`);
-  const state = statusOf(pod, name)?.state;
+  const state = reportedStatus(pod, name)?.state;
   if (state?.terminated !== undefined) return new ApiError('BadRequest', `${of} is terminated`);
   const reason = state?.waiting?.reason ?? 'ContainerCreating';
   return new ApiError('BadRequest', `${of} is waiting to start: ${reason}`);
@@ -169,4 +162,32 @@ async function connect(
   });
   const more = local.connect === undefined ? {} : { connect: local.connect };
   return await openStream({ url, method, headers, streams, hold, ...more });
+}
+
+/**
+ * Reads the options of `kubectl logs` from a request's query. (pkg/apis/core/validation: PodLogOptions) Pure.
+ * @throws ApiError (400) that names the invalid option and the valid values
+ */
+function readLogOptions(query: URLSearchParams, nowMilliseconds: number): LogOptions {
+  const numberAt = (name: string, smallest: number): number | null => {
+    const text = query.get(name);
+    if (text === null || text === '') return null;
+    const number = Number(text);
+    if (Number.isInteger(number) && number >= smallest) return number;
+    throw new ApiError('BadRequest', `${name}=${text}: must be a whole number of at least ${smallest}`);
+  };
+  const seconds = numberAt('sinceSeconds', 1);
+  const time = query.get('sinceTime') ?? '';
+  if (time !== '' && seconds !== null)
+    throw new ApiError('BadRequest', 'at most one of sinceTime or sinceSeconds may be specified');
+  if (time !== '' && Number.isNaN(Date.parse(time)))
+    throw new ApiError('BadRequest', `sinceTime=${time}: must be a time such as 2026-01-01T00:00:00Z`);
+  return {
+    follow: readFlag(query, 'follow'),
+    timestamps: readFlag(query, 'timestamps'),
+    tailLines: numberAt('tailLines', 0),
+    limitBytes: numberAt('limitBytes', 1),
+    sinceMilliseconds:
+      time !== '' ? Date.parse(time) : seconds === null ? null : nowMilliseconds - seconds * 1000,
+  };
 }

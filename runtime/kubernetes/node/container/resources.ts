@@ -4,25 +4,14 @@ import { nanosOf } from '../../api/quantities.ts';
 import type { Container, PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { qosClassOf } from '../../apiserver/kinds/core/pods/qos-class.ts';
 
+/** The priority of `system-cluster-critical`. The priority of `system-node-critical` is higher. */
+export const criticalPriority = 2_000_000_000;
 /** The period of the CPU quota, in microseconds. */
 export const quotaPeriod = 100_000;
 /** The kernel refuses a smaller quota. */
 const minQuota = 1_000;
 const minShares = 2;
 const maxShares = 262_144;
-
-/** The fields of CRI's `LinuxContainerResources`. */
-export interface ContainerResources {
-  readonly cpuPeriod: number;
-  /** 0 for no limit. */
-  readonly cpuQuota: number;
-  readonly cpuShares: number;
-  /** 0 for no limit. */
-  readonly memoryLimitInBytes: number;
-  /** From -1000 to 1000. When memory is short, the kernel first kills processes with high values. */
-  readonly oomScoreAdj: number;
-  readonly unified: Readonly<Record<string, string>>;
-}
 
 export interface Machine {
   readonly memoryBytes: number;
@@ -42,17 +31,16 @@ export function withPodLimits(spec: PodSpec | undefined, container: Container): 
   };
 }
 
-export function resourcesOf(
-  spec: PodSpec,
-  container: Container,
-  { memoryBytes, hasUnifiedGroups }: Machine,
-): ContainerResources {
+export function resourcesOf(spec: PodSpec, container: Container, { memoryBytes, hasUnifiedGroups }: Machine) {
   const { limits = {}, requests = {} } = withPodLimits(spec, container).resources ?? {};
   return {
     cpuPeriod: quotaPeriod,
+    /** 0 for no limit. */
     cpuQuota: quotaOf(milliOf(limits.cpu)),
     cpuShares: sharesOf(milliOf(requests.cpu ?? limits.cpu)),
+    /** 0 for no limit. */
     memoryLimitInBytes: bytesOf(limits.memory),
+    /** From -1000 to 1000. When memory is short, the kernel first kills processes with high values. */
     oomScoreAdj: oomScoreOf(spec, protectedBytes(spec, container), memoryBytes),
     // Kill all processes of a container that reaches its memory limit. If the kernel killed only one of them,
     // the container would often keep running in a broken state.
@@ -94,7 +82,7 @@ export function sharesOf(milliCpus: number): number {
  * than they requested.
  */
 function oomScoreOf(spec: PodSpec, requestedBytes: number, memoryBytes: number): number {
-  if (spec.priority !== undefined && spec.priority >= systemPriority) return -997;
+  if ((spec.priority ?? 0) >= criticalPriority) return -997;
   const quality = qosClassOf(spec);
   if (quality === 'Guaranteed') return -997;
   if (quality === 'BestEffort') return 1000;
@@ -118,9 +106,6 @@ function protectedBytes(
   const rest = all.reduce((left, one) => left - requestOf(one), bytesOf(resources?.requests?.memory));
   return Math.max(requestOf(container), least) + (rest > 0 ? Math.floor(rest / all.length) : 0);
 }
-
-/** The priority of `system-cluster-critical`. The priority of `system-node-critical` is higher. */
-const systemPriority = 2_000_000_000;
 
 export function milliOf(quantity: string | undefined): number {
   return Number((nanosOf(quantity) + 999_999n) / 1_000_000n);

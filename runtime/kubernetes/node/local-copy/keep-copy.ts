@@ -1,28 +1,17 @@
 /** Loads the local copy, decides when the node starts from it, and keeps it on disk or erases it. */
-import { type Clock, pause } from '../../../base/clock.ts';
-import type { Log } from '../../../base/logging/log.ts';
+import { pause } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
+import type { NodeContext } from '../context.ts';
 import type { CopyFiles } from './copy-files.ts';
 import { LocalCopy } from './local-copy.ts';
 import type { Quorum } from './quorum.ts';
 import { recordsToSave, resourceOf } from './records.ts';
 
-export interface KeepCopyOptions {
+export interface KeepCopyOptions extends Pick<NodeContext, 'clock' | 'log' | 'signal'> {
   readonly files: Pick<CopyFiles, 'load' | 'save' | 'erase'>;
   /** Whether this node may have a copy on disk; null while it does not know its role. */
   readonly isWanted: () => boolean | null;
   readonly quorum: Pick<Quorum, 'isLost'>;
-  readonly clock: Clock;
-  readonly log: Log;
-  readonly signal: AbortSignal;
-}
-
-export interface KeptCopy {
-  readonly copy: LocalCopy;
-  /** Returns full sentences for `trivet status`. */
-  readonly warnings: () => readonly string[];
-  /** Resolves after the last write, when the signal has aborted. */
-  readonly closed: Promise<void>;
 }
 
 /** Changes are collected for this long, so that a busy node does not write each one. */
@@ -39,7 +28,7 @@ const apiMilliseconds = 90_000;
  */
 const tokensMilliseconds = 12 * 3_600_000;
 
-export function keepCopy(options: KeepCopyOptions): KeptCopy {
+export function keepCopy(options: KeepCopyOptions) {
   const { files, isWanted, quorum, log } = options;
   const copy = new LocalCopy(isWanted() === false ? new Map() : files.load());
   const cause = () => (quorum.isLost ? 'reaches no quorum' : 'still waits for its Kubernetes API');
@@ -70,7 +59,13 @@ export function keepCopy(options: KeepCopyOptions): KeptCopy {
       `This node cannot write its local copy (${problem}), so new pods would not start without a quorum. Free space on the data partition, or replace the disk.`,
     ];
   };
-  return { copy, warnings, closed };
+  return {
+    copy,
+    /** Returns full sentences for `trivet status`. */
+    warnings,
+    /** Resolves after the last write, when the signal has aborted. */
+    closed,
+  };
 }
 
 const withCopy =

@@ -1,14 +1,15 @@
 /** Observes the sandboxes and containers of pods in the container engine. */
 
 import os from 'node:os';
+import { repeat } from '../../../base/repeat.ts';
 import { deviceResourcePrefix } from '../../../config/devices-schema.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { NodeContext } from '../context.ts';
 import type { CriClient } from '../engine/cri-client.ts';
 import { CriError } from '../engine/cri-error.ts';
 import { type CriMessage, cri } from '../engine/cri-messages.ts';
 import { lingerSeconds } from '../engine/lasting-connection.ts';
 import type { ObservedContainer, ObservedSandbox } from '../plan/observed.ts';
-import { isAbandonedStart } from './abandoned-start.ts';
 import {
   fixedAmountsAnnotation,
   lostPod,
@@ -25,23 +26,25 @@ export interface EngineParts {
   readonly lostPod: Pod | null;
 }
 
-export interface PodEngine {
-  readonly observe: (uid: string) => Promise<EngineParts>;
-  /**
-   * Returns the UIDs of all pods that have sandboxes or containers in the engine. Each UID maps to a string
-   * that changes whenever the state of the pod changes.
-   */
-  readonly all: () => Promise<ReadonlyMap<string, string>>;
-  /** Notes that containerd has answered a start with an error. Such a start never counts as abandoned. */
-  readonly noteFailedStart: (containerId: string) => void;
-}
+export type PodEngine = ReturnType<typeof openPodEngine>;
 
 const nanosecondsPerMillisecond = 1_000_000;
 /** The exit code for containers whose real exit code the engine has lost. */
 const unseenExitCode = 137;
 
+/** containerd kills a shim that is just starting, and then reports only that signal. */
+const beforeProgram =
+  /^failed to (create|wait for) containerd task.*(context canceled|failed to start shim: .*signal: killed)/s;
+
+interface FollowEngineOptions extends Pick<NodeContext, 'engine' | 'onChange' | 'clock' | 'signal'> {
+  readonly podEngine: PodEngine;
+}
+
+/** The engine may lose events, so all pods are also compared with their earlier state at this interval. */
+const compareMilliseconds = 30_000;
+
 /** @param now monotonic milliseconds */
-export function openPodEngine(client: CriClient, now: () => number): PodEngine {
+export function openPodEngine(client: CriClient, now: () => number) {
   /** The final states of ended containers, and the times at which this agent first saw them. */
   const ended = new Map<
     string,
@@ -61,8 +64,9 @@ export function openPodEngine(client: CriClient, now: () => number): PodEngine {
     return containerOf(status, 0, hasFailed);
   };
   return {
-    noteFailedStart: (id) => void failedStarts.add(id),
-    observe: async (uid) => {
+    /** Notes that containerd has answered a start with an error. Such a start never counts as abandoned. */
+    noteFailedStart: (id: string) => void failedStarts.add(id),
+    observe: async (uid: string): Promise<EngineParts> => {
       const labelSelector = { [podUidLabel]: uid };
       const { items } = await client.listPodSandbox({ filter: { labelSelector } });
       const { containers } = await client.listContainers({ filter: { labelSelector } });
@@ -80,7 +84,11 @@ export function openPodEngine(client: CriClient, now: () => number): PodEngine {
         lostPod: first === undefined ? null : lostPod(first.labels, first.annotations),
       };
     },
-    all: async () => {
+    /**
+     * Returns the UIDs of all pods that have sandboxes or containers in the engine. Each UID maps to a string
+     * that changes whenever the state of the pod changes.
+     */
+    all: async (): Promise<ReadonlyMap<string, string>> => {
       const { items } = await client.listPodSandbox({});
       // A start that fails during the call may be missing from the list.
       const failedBefore = [...failedStarts];
@@ -167,4 +175,38 @@ function containerOf(
     wantedImage: status.annotations[wantedImageAnnotation] ?? '',
     ...(devices.length > 0 && { devices: new Map(devices) }),
   };
+}
+
+/**
+ * Recognizes a start that containerd has given up because the agent has gone away. Pure. True only if the
+ * container's program has not run, so that the start can simply be repeated.
+ */
+export function isAbandonedStart(message: string): boolean {
+  return beforeProgram.test(message);
+}
+
+/**
+ * Finds out which pods have changed in the container engine. Calls `onChange` for each pod whose sandboxes or
+ * containers have changed.
+ */
+export async function followEngine(options: FollowEngineOptions): Promise<void> {
+  const { engine, podEngine, onChange, clock, signal } = options;
+  let before = new Map<string, string>();
+  const compare = async (): Promise<void> => {
+    const now = await podEngine.all().catch(() => before);
+    for (const uid of new Set([...before.keys(), ...now.keys()]))
+      if (before.get(uid) !== now.get(uid)) onChange(uid);
+    before = new Map(now);
+  };
+  void repeat({ clock, signal, everyMilliseconds: compareMilliseconds, waitsFirst: true }, compare);
+  for await (const news of engine.containerNews(signal)) {
+    if (news.kind === 'interrupted') await compare();
+    else {
+      const uid = news.event.podSandboxStatus?.labels[podUidLabel];
+      if (uid === undefined) continue;
+      // The next comparison must know this pod, because a repair may take it out of the engine.
+      before.set(uid, '');
+      onChange(uid);
+    }
+  }
 }

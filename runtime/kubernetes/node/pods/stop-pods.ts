@@ -5,14 +5,14 @@
 
 import { existsSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { type Clock, pause } from '../../../base/clock.ts';
-import type { Log } from '../../../base/logging/log.ts';
+import { pause } from '../../../base/clock.ts';
 import { within } from '../../../base/within.ts';
 import { containerRulesOf } from '../../api/docker-rules.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { criticalPriority } from '../container/resources.ts';
+import type { NodeContext } from '../context.ts';
 import type { CsiGate } from '../csi/gate.ts';
 import { tryToMark } from '../docker/finished-runs.ts';
-import type { CriClient } from '../engine/cri-client.ts';
 import { cri } from '../engine/cri-messages.ts';
 import { ContainerEnds } from '../hooks/end-containers.ts';
 import { allContainersOf, type PodEnd } from '../plan/observed.ts';
@@ -20,19 +20,13 @@ import { endRank } from '../plan/plan-end.ts';
 import { podUidLabel } from './labels.ts';
 import { type PodDirectories, podPathsOf } from './paths.ts';
 
-export interface StopPodsOptions {
-  readonly engine: CriClient;
+export interface StopPodsOptions extends Pick<NodeContext, 'engine' | 'directories' | 'clock' | 'log'> {
   /** The pods of this node. */
   readonly pods: readonly Pod[];
-  readonly directories: PodDirectories;
-  readonly clock: Clock;
-  readonly log: Log;
   readonly limitMilliseconds: number;
   readonly csi?: CsiGate | undefined;
 }
 
-/** Pods with at least this priority (`system-cluster-critical`) end last, because others may need them. */
-const criticalPriority = 2_000_000_000;
 /** The fraction of the time limit that pods below `criticalPriority` may use. */
 const ordinaryShare = 0.7;
 /** CSI drivers count as critical, and get this fraction to unmount the volumes of the other pods. */
@@ -64,6 +58,7 @@ export async function stopPods(options: StopPodsOptions): Promise<void> {
   await stopSome(options, critical, endMilliseconds - clock.now());
 }
 
+/** Critical pods end last, because others may need them. */
 export function isCritical(pod: Pod): boolean {
   return (pod.spec?.priority ?? 0) >= criticalPriority || isDriver(pod);
 }

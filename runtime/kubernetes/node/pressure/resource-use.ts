@@ -1,5 +1,6 @@
 /** Lists what uses the disk and the memory of this node, for warnings and for the support bundle. */
-import { namesIn } from '../logs/log-files.ts';
+
+import { namesIn } from '../../../base/files/optional-files.ts';
 import { diskUse } from './disk-use.ts';
 import { readGroupMemory } from './kernel-files.ts';
 import { type LargeClaimsOptions, measureClaims } from './large-claims.ts';
@@ -13,12 +14,9 @@ export interface Consumer {
 }
 
 /** Functions that return a line for each consumer, the largest first. */
-export interface UseReports {
-  readonly disk: () => Promise<string>;
-  readonly memory: () => Promise<string>;
-}
+export type UseReports = ReturnType<typeof useReports>;
 
-export function useReports(options: LargeClaimsOptions): UseReports {
+export function useReports(options: LargeClaimsOptions) {
   return {
     disk: async () => {
       const claims = (await measureClaims(options)).map(({ volume, holder, bytes }) => ({

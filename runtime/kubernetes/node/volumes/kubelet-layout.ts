@@ -4,10 +4,10 @@
  * in the pods' directory.
  */
 import path from 'node:path';
+import { namesIn } from '../../../base/files/optional-files.ts';
 import type { AskHelper } from '../../../base/helper.ts';
-import { existsSync } from '../../../base/host/files.ts';
+import { chmodSync, existsSync, mkdirSync } from '../../../base/host/files.ts';
 import type { Volume } from '../../api/schemas/generated/types/api-core-v1.ts';
-import { namesIn } from '../logs/log-files.ts';
 import type { PodPaths } from '../pods/paths.ts';
 
 const mode = 0o750;
@@ -57,4 +57,14 @@ export function isPublished({ published }: PodPaths): boolean {
 
 export async function unpublishPod(paths: PodPaths, ask: AskHelper): Promise<void> {
   if (isPublished(paths)) await ask({ operation: 'remove', path: paths.published, unmount: true });
+}
+
+/** Creates the directories of a kubelet that charts mount with `type: Directory`. */
+export function makeKubeletDirectories(kubelet: string): void {
+  for (const name of ['.', 'pods', 'seccomp', 'plugins', 'plugins_registry', 'device-plugins']) {
+    const directory = path.join(kubelet, name);
+    // The agent's umask would lock out containers that do not run as root.
+    if (mkdirSync(directory, { recursive: true }) !== undefined)
+      chmodSync(directory, name === 'pods' ? 0o750 : 0o755);
+  }
 }
