@@ -1,5 +1,4 @@
 /** The commands for addons. Their help comes from the descriptions of the addons. */
-import { askAgent } from '../../admin/client.ts';
 import { addons } from '../../config/addons/list.ts';
 import type { Command } from '../words/command.ts';
 import { withRule } from '../words/option-rules.ts';
@@ -96,8 +95,10 @@ export const addonCommands: readonly Command[] = [
     options: nodeOptions,
     examples: ['trivet site-ca --server 192.0.2.11'],
     place: 'node',
-    run: async (input) =>
-      process.stdout.write((await askAgent(agentOf(input), 'certificates.ca')).certificate),
+    run: async (input) => {
+      const { askAgent } = await import('../../admin/client.ts');
+      process.stdout.write((await askAgent(agentOf(input), 'certificates.ca')).certificate);
+    },
   },
   {
     name: 'alerts',

@@ -1,4 +1,5 @@
 /** Updates by an operator, at a site without an update source. */
+
 import { readFileSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
@@ -7,6 +8,7 @@ import { resources } from '../../kubernetes/client/object-ref.ts';
 import { makeDevice, makeUpdate, sha256 } from '../../machine/updates/testing/update.ts';
 import { imageInventory } from '../manifests/apply/inventory.ts';
 import { requestIn, trialRef } from '../manifests/state/verdicts.ts';
+import { methods } from './methods.ts';
 import { serveRollout } from './requests.ts';
 import { serveRestart } from './start.ts';
 import { openSite, until } from './testing/open-site.ts';

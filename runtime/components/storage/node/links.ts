@@ -11,7 +11,6 @@ import type { VolumeRecord } from '../../../kubernetes/controllers/volumes/repli
 import { addressInRange } from '../../../kubernetes/network/addresses.ts';
 import type { WriteRules } from '../../../kubernetes/network/kept-tables.ts';
 import type { NodeNetwork } from '../../../kubernetes/node/network/node-network.ts';
-import { firstAddress } from '../../../kubernetes/node/network/ranges.ts';
 import { provideSecret } from '../../own-secret.ts';
 import { peerOf } from '../arbiter.ts';
 import { firstPort, maxVolumes } from '../volume-object.ts';
