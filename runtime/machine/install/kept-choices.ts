@@ -23,7 +23,7 @@ const keptVersionFile = `${installPaths.data}/kept-version`;
 const keptSchema = z.object({ name: z.string().nullable(), version: z.string(), protocol: z.int() });
 type KeptVersion = z.infer<typeof keptSchema>;
 
-const keptVersionRecord = defineRecord({
+export const keptVersionRecord = defineRecord({
   title: 'the version that has last used the data',
   place: { file: 'kept-version' },
   version: 1,
