@@ -17,6 +17,7 @@ t.test('decodeText uses the encoding of the byte-order mark, or UTF-8 without a 
   t.same(decodeText(bigEndian), { kind: 'text', text, encoding: 'utf-16be' });
   t.same([...bigEndian.subarray(0, 4)], [0xfe, 0xff, 0x00, 0x63]);
   t.match(decodeText(new Uint8Array()), { kind: 'text', text: '' });
+  t.match(decodeText(Buffer.from('# a\rb: 1\r')), { text: '# a\nb: 1\n' }, 'CR alone ends a line too');
 });
 
 t.test('decodeText refuses other encodings and file formats, and names the line', async (t) => {
@@ -32,7 +33,6 @@ t.test('decodeText refuses other encodings and file formats, and names the line'
     [Buffer.from('\uFEFFa: 1\nb: \ud800 2\nc: 3\n', 'utf16le'), 2, notUtf8],
     [Buffer.from('a: 1\nb: \0\n'), 2, notUtf8],
     [Buffer.from('PK\x03\x04\x14\0', 'latin1'), 1, notUtf8],
-    [Buffer.from('# a\rb: 1\r'), 1, /ends with CR alone; save the file with/],
   ];
   for (const [bytes, line, problem] of cases)
     t.match(decodeText(bytes), { kind: 'undecodable', line, problem }, String(problem));
@@ -43,7 +43,7 @@ t.test('decodeText returns well-formed text unchanged, and a result for any byte
   await fc.assert(
     fc.property(fc.string({ unit: 'binary' }), encodings, (some, encoding) => {
       const decoded = decodeText(encodeText(`\uFEFF${some}`, encoding));
-      const isOddity = some.includes('\0') || /^[^\r\n]*\r[^\r\n]/.test(some);
+      const isOddity = some.includes('\0') || (some.includes('\r') && !some.includes('\n'));
       return (
         isOddity || (decoded.kind === 'text' && decoded.text === some.toWellFormed()) || !some.isWellFormed()
       );

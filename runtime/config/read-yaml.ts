@@ -2,7 +2,7 @@
 import { isMap, isScalar, type Scalar, visit } from 'yaml';
 import { messageOf } from '../base/message-of.ts';
 import { parseYaml, repeatedKeys, type YamlOptions } from '../base/yaml/parse-yaml.ts';
-import { decodeText } from './decode-text.ts';
+import { decodeYaml } from './decode-yaml.ts';
 import { refuseText, refuseTraps, YamlFaultsError, type YamlSource } from './yaml-faults.ts';
 import {
   describeSyntaxError,
@@ -38,7 +38,7 @@ export interface ReadYaml extends YamlSource {
 
 /** Decodes a file. Throws `YamlFaultsError` for unsupported encodings. */
 export function requireText(bytes: Uint8Array, file: string): string {
-  const decoded = decodeText(bytes);
+  const decoded = decodeYaml(bytes);
   if (decoded.kind === 'undecodable') throw refuseText(file, decoded.problem, decoded.line);
   return decoded.text;
 }

@@ -4,7 +4,7 @@ import { closeSync, openSync, readdirSync, readFileSync, readSync } from '../bas
 import { joinParts, type Settings } from './cluster-settings.ts';
 import { decodeCollected } from './collect/collected.ts';
 import { type Tags, tagsRecord } from './collect/tags.ts';
-import { decodeText } from './decode-text.ts';
+import { decodeYaml } from './decode-yaml.ts';
 import type { ObservedSource, Sight } from './layers.ts';
 import { joinFile, settingsFile } from './member-file.ts';
 import { findMisnamed } from './misnamed.ts';
@@ -118,7 +118,7 @@ const maxBytes = 3 * maxConfigCharacters + 3;
 function readSource(file: string): Sight | null {
   try {
     const bytes = readStart(file, maxBytes + 1);
-    const decoded = bytes.length > maxBytes ? null : decodeText(bytes);
+    const decoded = bytes.length > maxBytes ? null : decodeYaml(bytes);
     if (decoded === null || (decoded.kind === 'text' && decoded.text.length > maxConfigCharacters))
       return { kind: 'unreadable', problem: `${file} is far too large for a configuration` };
     if (decoded.kind === 'text') return { kind: 'text', text: decoded.text };

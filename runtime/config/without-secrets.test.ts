@@ -113,6 +113,7 @@ t.test('withoutSecrets keeps the encoding and the size of a file', async (t) => 
       Buffer.from(`\uFEFF${text}`, 'utf16le').swap16(),
       (bytes) => Buffer.from(bytes).swap16().toString('utf16le'),
     ],
+    [Buffer.from(text.replace('🔑', ''), 'latin1'), (bytes) => bytes.toString('latin1')],
   ];
   for (const [file, read] of files) {
     const outcome = withoutSecrets(file);

@@ -36,19 +36,25 @@ interface Range {
 export function withoutSecrets(file: string | Uint8Array): Withdrawal {
   if (typeof file === 'string') return withoutSecretsIn(file, 'utf-8', Buffer.alloc(0));
   const decoded = decodeText(file);
-  if (decoded.kind === 'undecodable')
-    return { kind: secretField.test(Buffer.from(file).toString()) ? 'unable' : 'nothing' };
-  const { text, encoding } = decoded;
+  // A comment may have another encoding. Latin-1 has a character for every byte, so the other bytes stay.
+  const asBytes = () =>
+    Buffer.from(file)
+      .toString('latin1')
+      .replace(/^\xef\xbb\xbf/, '');
+  const { text, encoding } =
+    decoded.kind === 'text' ? decoded : { text: asBytes(), encoding: 'latin1' as const };
   const mark = file.subarray(0, file.length - encode(text, encoding).length);
   return withoutSecretsIn(text, encoding, mark);
 }
 
-function encode(text: string, encoding: TextEncoding): Buffer {
-  const bytes = Buffer.from(text, encoding === 'utf-8' ? 'utf8' : 'utf16le');
+type Encoding = TextEncoding | 'latin1';
+
+function encode(text: string, encoding: Encoding): Buffer {
+  const bytes = Buffer.from(text, encoding === 'utf-16be' ? 'utf-16le' : encoding);
   return encoding === 'utf-16be' ? bytes.swap16() : bytes;
 }
 
-function withoutSecretsIn(text: string, encoding: TextEncoding, mark: Uint8Array): Withdrawal {
+function withoutSecretsIn(text: string, encoding: Encoding, mark: Uint8Array): Withdrawal {
   const before = parse(text);
   if (before === null) return { kind: isInvalid(text) && secretField.test(text) ? 'unable' : 'nothing' };
   const secrets = secretsOf(before.value);
@@ -128,7 +134,7 @@ function rangeOf(pair: Pair, map: YAMLMap, text: string): Range {
  * Replaces all characters of the range by spaces, except line breaks. If YAML allows a comment there, writes
  * `withdrawalMark` over the first spaces.
  */
-function blank(text: string, start: number, end: number, encoding: TextEncoding): string {
+function blank(text: string, start: number, end: number, encoding: Encoding): string {
   const taken = text.slice(start, end);
   const widthOfSpace = encode(' ', encoding).length;
   const spaces = [...taken].map((each) =>

@@ -6,6 +6,7 @@
  */
 import { type Alias, type Document, isMap, isScalar, type Node, parseDocument, visit } from 'yaml';
 import { decodeText } from '../decode-text.ts';
+import { firstDamagedLine } from '../decode-yaml.ts';
 import { maxConfigCharacters } from '../schema.ts';
 import { describeSyntaxError, isBlock } from '../yaml-traps.ts';
 import { splitMime } from './mime.ts';
@@ -42,6 +43,12 @@ function read(bytes: Uint8Array, assumed: Assumed): UserData {
   if (unpacked.kind === 'foreign') return { kind: 'other', what: unpacked.what, isUnderstood: false };
   const decoded = decodeText(unpacked.bytes);
   if (decoded.kind === 'text') return readMime(decoded.text) ?? readText(decoded.text, assumed);
+  const { lossy } = decoded;
+  const found = lossy === undefined ? null : (readMime(lossy) ?? readText(lossy, assumed));
+  if (found?.kind === 'configuration') {
+    const line = firstDamagedLine(found.text);
+    return line === null ? found : { kind: 'broken', problem: `line ${line}: ${decoded.problem}` };
+  }
   const fault = `line ${decoded.line}: ${decoded.problem}`;
   const isOurs =
     assumed === 'trivet' ||
