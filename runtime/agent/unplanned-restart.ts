@@ -7,12 +7,12 @@ import path from 'node:path';
 import * as z from 'zod';
 import { bootIdFile, readBootId } from '../base/boot-id.ts';
 import { writeFileDurably } from '../base/files/durable.ts';
+import { readOrEmpty } from '../base/files/optional-files.ts';
 import { readdirSync, readFileSync, rmSync, statSync } from '../base/host/files.ts';
 import { os } from '../base/host/system.ts';
 import { dateNow } from '../base/host/time.ts';
 import { fileSlots } from '../base/local-node.ts';
 import { defineRecord } from '../base/records/record.ts';
-import { readTextOrEmpty } from '../cluster/read-text-or-empty.ts';
 
 const recordSchema = z.object({
   bootId: z.string(),
@@ -45,7 +45,7 @@ const shownMilliseconds = 7 * 24 * 3_600_000;
 export function readBoot(): Boot {
   return {
     id: readBootId(),
-    byWatchdog: (Number(readTextOrEmpty('/sys/class/watchdog/watchdog0/bootstatus')) & watchdogReset) !== 0,
+    byWatchdog: (Number(readOrEmpty('/sys/class/watchdog/watchdog0/bootstatus')) & watchdogReset) !== 0,
     // A local node with slots shares the computer's uptime, and gets a new file with its ID at each boot.
     uptimeMilliseconds: fileSlots === null ? os.uptime() * 1000 : dateNow() - statSync(bootIdFile).mtimeMs,
   };

@@ -2,17 +2,10 @@
  * Recognizes the files that Trivet leaves out of every shipped folder. The answers depend only on the folder,
  * so that each computer makes the same image from it. `require-no-secrets.ts` catches what these rules miss.
  */
-import {
-  closeSync,
-  existsSync,
-  lstatSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  readSync,
-  statSync,
-} from 'node:fs';
+
+import { closeSync, existsSync, lstatSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
 import path from 'node:path';
+import { namesIn } from '../../../runtime/base/files/optional-files.ts';
 import { rootPath } from '../../../runtime/machine/updates/source/root-document.ts';
 import { recipeFields } from '../recipe/schema.ts';
 import { publicKeyFile } from '../signing/key-files.ts';
@@ -162,14 +155,5 @@ export function readText(file: string, maxBytes = maxTextBytes): string | null {
     return stats.isFile() && stats.size <= maxBytes ? readFileSync(file, 'latin1') : null;
   } catch {
     return null;
-  }
-}
-
-/** An unreadable folder, such as that of a database's container, counts as empty. */
-function namesIn(folder: string): readonly string[] {
-  try {
-    return readdirSync(folder);
-  } catch {
-    return [];
   }
 }

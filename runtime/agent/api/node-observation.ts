@@ -4,8 +4,8 @@
  */
 
 import { readBootId } from '../../base/boot-id.ts';
+import { readOrEmpty } from '../../base/files/optional-files.ts';
 import { os } from '../../base/host/system.ts';
-import { readTextOrEmpty } from '../../cluster/read-text-or-empty.ts';
 import type { ObservedMember } from '../../components/nodes/members.ts';
 import { sysctlWarnings } from '../../config/machine/sysctls.ts';
 import type { NodeSettings } from '../../config/node-schema.ts';
@@ -48,9 +48,9 @@ export function observeMachine(
     addresses: member.addresses,
     kubeletVersion: String(kubernetesVersion().gitVersion),
     architecture: process.arch === 'x64' ? 'amd64' : process.arch,
-    osImage: /^PRETTY_NAME="?([^"\n]*)/m.exec(readTextOrEmpty('/etc/os-release'))?.[1] ?? 'Linux',
+    osImage: /^PRETTY_NAME="?([^"\n]*)/m.exec(readOrEmpty('/etc/os-release'))?.[1] ?? 'Linux',
     kernelVersion: os.release(),
-    machineId: readTextOrEmpty('/etc/machine-id').trim(),
+    machineId: readOrEmpty('/etc/machine-id').trim(),
     bootId: readBootId(),
     port,
     containerRuntime: engineVersion,
@@ -70,7 +70,7 @@ export function observeMachine(
 export function settingsWarnings(dataDirectory: string, settings: NodeSettings): readonly string[] {
   return [
     ...planAllocatable(measureCapacity(dataDirectory, settings), settings).warnings,
-    ...sysctlWarnings((file) => readTextOrEmpty(file) || null),
+    ...sysctlWarnings((file) => readOrEmpty(file) || null),
   ];
 }
 
@@ -112,6 +112,6 @@ function pressure(
  * a process ID.
  */
 function countProcesses(): readonly [now: number, limit: number] {
-  const now = /\/(\d+)/.exec(readTextOrEmpty('/proc/loadavg'))?.[1] ?? '0';
-  return [Number(now), Number(readTextOrEmpty('/proc/sys/kernel/pid_max').trim() || 0)];
+  const now = /\/(\d+)/.exec(readOrEmpty('/proc/loadavg'))?.[1] ?? '0';
+  return [Number(now), Number(readOrEmpty('/proc/sys/kernel/pid_max').trim() || 0)];
 }

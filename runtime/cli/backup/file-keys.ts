@@ -5,6 +5,7 @@ import path from 'node:path';
 import { Decrypter, Encrypter } from 'age-encryption';
 import { type AgentAddress, isAdminError } from '../../admin/client.ts';
 import type { AdminResult } from '../../admin/methods.ts';
+import { orNull } from '../../base/or-null.ts';
 import { hasPreviousBackups } from '../../base/previous-version.ts';
 import type { AgeKeys, ReadingKeys } from '../../cluster/backup/age.ts';
 import { type BackupHeader, openOperatorKeys } from '../../cluster/backup/backup-file.ts';
@@ -138,10 +139,5 @@ function findOperatorKeys(input: Input): readonly string[] {
 
 /** The library's errors are dropped, because they quote the key. */
 function succeeds(addKey: () => void): boolean {
-  try {
-    addKey();
-    return true;
-  } catch {
-    return false;
-  }
+  return orNull(addKey) !== null;
 }

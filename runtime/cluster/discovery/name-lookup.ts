@@ -4,8 +4,8 @@
  */
 
 import { isIP } from 'node:net';
+import { readOrEmpty } from '../../base/files/optional-files.ts';
 import { Resolver } from '../../base/host/names.ts';
-import { readTextOrEmpty } from '../read-text-or-empty.ts';
 
 export type LookupAnswer<Value> =
   | { readonly kind: 'found'; readonly values: readonly Value[] }
@@ -62,7 +62,7 @@ export function systemLookup(servers?: readonly string[]): NameLookup {
   };
   return {
     addresses: async (host) => {
-      const named = addressesInHosts(readTextOrEmpty(hostsFile), host);
+      const named = addressesInHosts(readOrEmpty(hostsFile), host);
       if (named.length > 0) return { kind: 'found', values: named };
       return ask(async (resolver) =>
         joinAnswers(await Promise.allSettled([resolver.resolve4(host), resolver.resolve6(host)])),

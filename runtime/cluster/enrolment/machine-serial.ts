@@ -3,7 +3,7 @@
  * number is genuine.
  */
 
-import { readTextOrEmpty } from '../read-text-or-empty.ts';
+import { readOrEmpty } from '../../base/files/optional-files.ts';
 import { cleanSerial } from '../vouchers/format/clean-serial.ts';
 
 /** The first file with a usable serial number counts. */
@@ -12,7 +12,7 @@ const sources = ['/sys/class/dmi/id/product_serial', '/proc/device-tree/serial-n
 /** Returns null if the machine has no serial number. */
 export function readMachineSerial(): string | null {
   for (const file of sources) {
-    const serial = cleanSerial(readTextOrEmpty(file, 'latin1'));
+    const serial = cleanSerial(readOrEmpty(file, 'latin1'));
     if (serial !== null) return serial;
   }
   return null;

@@ -3,8 +3,8 @@
  * overloaded when it decides which nodes vote.
  */
 import * as z from 'zod';
+import { readOrEmpty } from '../../base/files/optional-files.ts';
 import { os } from '../../base/host/system.ts';
-import { readTextOrEmpty } from '../read-text-or-empty.ts';
 
 export const loadSchema = z.object({
   /**
@@ -34,6 +34,6 @@ export function measureLoad(syncMilliseconds: readonly number[]): Load {
  * returns the free memory, which leaves out caches.
  */
 export function readAvailableMemory(): number {
-  const match = /^MemAvailable:\s+(\d+) kB$/m.exec(readTextOrEmpty('/proc/meminfo'));
+  const match = /^MemAvailable:\s+(\d+) kB$/m.exec(readOrEmpty('/proc/meminfo'));
   return match ? Number(match[1]) * 1024 : os.freemem();
 }

@@ -7,8 +7,8 @@ import {
   readAddressRange,
   tunnelNames,
 } from '../../base/cluster-network.ts';
+import { readOrEmpty } from '../../base/files/optional-files.ts';
 import { os } from '../../base/host/system.ts';
-import { readTextOrEmpty } from '../read-text-or-empty.ts';
 
 const routesFile = '/proc/net/route';
 const loopback = 'lo';
@@ -19,7 +19,7 @@ const nowhere = '*';
  * Returns ranges such as `192.168.1.0/24`, sorted: those of the machine's links, and those behind routers.
  */
 export function machineNetworks(): readonly string[] {
-  return networksOf(os.networkInterfaces(), readTextOrEmpty(routesFile));
+  return networksOf(os.networkInterfaces(), readOrEmpty(routesFile));
 }
 
 /** @param routes the text of /proc/net/route */
