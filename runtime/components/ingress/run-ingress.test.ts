@@ -97,23 +97,22 @@ const withMiddleware = (name: string, value = 'login') =>
   });
 
 t.test('a new cluster refuses a protection that it cannot apply', async (t) => {
-  const { get, untilStatus, addon } = await openAddon(t, [serviceOf('a'), withMiddleware('shop')]);
+  const { get, untilStatus, settledProblems } = await openAddon(t, [serviceOf('a'), withMiddleware('shop')]);
   await untilStatus(ingressOf('shop'), /ip/);
   t.has(await get('shop.test/'), { status: 503 });
-  await until('the addon has seen HAProxy start', () => addon.waitsFor() === null);
-  t.match(addon.problems(), [{ code: 'RouteBroken', advice: /ignore-protections/ }]);
+  t.match(await settledProblems(), [{ code: 'RouteBroken', advice: /ignore-protections/ }]);
 });
 
 t.test('protections stay in force, also without a quorum', async (t) => {
   const opened = await openAddon(t, [bareClass, serviceOf('a'), withMiddleware('old')]);
-  const { create, client, addon, get, copy } = opened;
+  const { create, client, settledProblems, get, copy } = opened;
   const answers = (host: string, code: number) =>
     until(`${host} answers ${code}`, async () => (await get(`${host}.test/`)).status === code);
   await create(ingressOf('login', { nginx: { 'auth-secret': 'users' } }));
   for (const host of ['old', 'login']) await answers(host, 503);
   await create(...['unrelated', 'users'].map((name) => opaqueSecretOf(name, { auth: 'anna:{PLAIN}right' })));
   await answers('login', 401);
-  t.match(addon.problems(), [{ key: 'RouteBroken/Ingress default/old' }]);
+  t.match(await settledProblems(), [{ key: 'RouteBroken/Ingress default/old' }]);
   t.notMatch([...copy.records.keys()].join(), 'unrelated');
 
   const saved = new LocalCopy(new Map(JSON.parse(JSON.stringify([...copy.records]))));

@@ -71,5 +71,10 @@ export async function openAddon(
       },
       20,
     );
-  return { ...api, addon, node, get, stop, untilStatus, copy, ports, term };
+  /** HAProxy answers clients before the addon's next look has seen it start. */
+  const settledProblems = async () => {
+    await until('the addon has seen HAProxy start', () => addon.waitsFor() === null);
+    return addon.problems();
+  };
+  return { ...api, addon, settledProblems, node, get, stop, untilStatus, copy, ports, term };
 }
