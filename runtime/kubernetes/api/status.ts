@@ -198,3 +198,9 @@ function detailsOf({ group, resource }: GroupResource, name: string): StatusDeta
     ...(resource === '' ? {} : { kind: resource }),
   };
 }
+
+/** Joins errors in the format of Go's aggregate errors: a single one as it is, several in brackets. */
+export function joinErrors(errors: readonly string[]): string {
+  const [first = '', ...others] = [...new Set(errors)];
+  return others.length === 0 ? first : `[${[first, ...others].join(', ')}]`;
+}

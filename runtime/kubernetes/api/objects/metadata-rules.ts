@@ -2,21 +2,14 @@
  * Validates the metadata of an object when it is created or updated.
  * (k8s.io/apimachinery/pkg/api/validation/objectmeta.go) Pure.
  */
+
+import type { OwnerReference } from '../schemas/generated/types/meta-v1.ts';
 import { stringifyJson } from '../schemas/json-text.ts';
 import type { FieldError } from '../status.ts';
 import { dnsLabel, labelKey, labelValueOf, type NameRule } from './name-rules.ts';
 import type { ObjectMetadata } from './object-bytes.ts';
 
 const annotationsLimitBytes = 256 * 1024;
-
-/** The fields of an owner reference that are validated. */
-export interface OwnerReference {
-  readonly apiVersion?: string;
-  readonly kind?: string;
-  readonly name?: string;
-  readonly uid?: string;
-  readonly controller?: boolean;
-}
 
 export interface MetadataRules {
   readonly isNamespaced: boolean;
@@ -31,9 +24,9 @@ export function checkMetadata(metadata: ObjectMetadata, rules: MetadataRules): F
     ...checkName(metadata, rules.name),
     ...checkNamespace(metadata.namespace ?? '', rules.isNamespaced),
     ...checkLabels(metadata.labels ?? {}),
-    ...checkAnnotations((metadata.annotations ?? {}) as Readonly<Record<string, string>>),
-    ...checkOwners((metadata.ownerReferences ?? []) as readonly OwnerReference[]),
-    ...checkFinalizers((metadata.finalizers ?? []) as readonly string[], rules.takesPlainFinalizers === true),
+    ...checkAnnotations(metadata.annotations ?? {}),
+    ...checkOwners(metadata.ownerReferences ?? []),
+    ...checkFinalizers(metadata.finalizers ?? [], rules.takesPlainFinalizers === true),
   ];
 }
 
@@ -79,17 +72,20 @@ function checkLabels(labels: Readonly<Record<string, string>>): FieldError[] {
 }
 
 function checkAnnotations(annotations: Readonly<Record<string, string>>): FieldError[] {
-  const entries = Object.entries(annotations);
-  const keys = entries.flatMap(([key]) =>
+  const keys = Object.keys(annotations).flatMap((key) =>
     labelKey(key.toLowerCase()).map((why) => wrong('metadata.annotations', key, why)),
   );
-  const size = entries.reduce(
-    (sum, pair) => sum + Buffer.byteLength(pair[0]) + Buffer.byteLength(pair[1]),
-    0,
-  );
-  if (size <= annotationsLimitBytes) return keys;
+  if (bytesOfEntries(annotations) <= annotationsLimitBytes) return keys;
   const message = `Too long: may not be more than ${annotationsLimitBytes} bytes`;
   return [...keys, { reason: 'FieldValueTooLong', field: 'metadata.annotations', message }];
+}
+
+/** The total size of all keys and values. */
+export function bytesOfEntries(texts: Readonly<Record<string, string>>): number {
+  return Object.entries(texts).reduce(
+    (sum, [key, text]) => sum + Buffer.byteLength(key) + Buffer.byteLength(text),
+    0,
+  );
 }
 
 function checkOwners(owners: readonly OwnerReference[]): FieldError[] {
@@ -119,7 +115,7 @@ function checkOwner(owner: OwnerReference, path: string): FieldError[] {
 }
 
 /** Kubernetes' own finalizers need no domain. All others do, unless `takesPlainFinalizers` is set. */
-const ownFinalizers = new Set(['kubernetes', 'orphan', 'foregroundDeletion']);
+export const ownFinalizers = new Set(['kubernetes', 'orphan', 'foregroundDeletion']);
 
 function checkFinalizers(finalizers: readonly string[], takesPlain: boolean): FieldError[] {
   const path = 'metadata.finalizers';
@@ -154,11 +150,8 @@ function checkFinalizersOfDeleted(next: ObjectMetadata, old: ObjectMetadata): Fi
 }
 
 function wrong(field: string, value: unknown, why: string): FieldError {
-  return {
-    reason: 'FieldValueInvalid',
-    field,
-    message: `Invalid value: ${stringifyJson(value as object)}: ${why}`,
-  };
+  const message = `Invalid value: ${stringifyJson(value as object)}: ${why}`;
+  return { reason: 'FieldValueInvalid', field, message };
 }
 
 function required(field: string, why: string): FieldError {

@@ -9,6 +9,7 @@ interface WithConditions extends NonNullable<WithMetadata> {
     | {
         readonly conditions?:
           | readonly { type?: string | undefined; status?: string | undefined }[]
+          | null
           | undefined;
       }
     | undefined;

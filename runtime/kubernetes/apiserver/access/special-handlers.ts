@@ -3,10 +3,10 @@
  * stored as an object.
  */
 
-import { ApiError } from '../../api/status.ts';
 import type { Authorizer } from '../authorization/authorizer.ts';
 import type { RbacReader } from '../authorization/rbac-index.ts';
 import { admitCreate } from '../handlers/admit.ts';
+import { methodNotAllowed } from '../handlers/serve.ts';
 import {
   answerWith,
   readObjectOf,
@@ -49,7 +49,7 @@ function reviewHandler(
 ): SpecialHandler {
   return async (asked) => {
     const { request, service } = asked;
-    checkVerb(request.info.verb);
+    if (request.info.verb !== 'create') throw methodNotAllowed(request.info);
     refuseTable(asked);
     const { object, warnings } = readObjectOf(asked, { group, version: 'v1', kind });
     const admitted = await admitCreate(asked, object);
@@ -66,7 +66,7 @@ function reviewHandler(
 function tokenHandler({ issuer }: AccessHandlersOptions): SpecialHandler {
   return async (asked) => {
     const { info } = asked.request;
-    checkVerb(info.verb);
+    if (info.verb !== 'create') throw methodNotAllowed(info);
     refuseTable(asked);
     const kind = { group: 'authentication.k8s.io', version: 'v1', kind: 'TokenRequest' };
     const body = readObjectOf(asked, kind);
@@ -76,10 +76,4 @@ function tokenHandler({ issuer }: AccessHandlersOptions): SpecialHandler {
     const warnings = [...body.warnings, ...admitted.warnings, ...issued.warnings];
     return answerWith(asked, issued.object, { code: 201, warnings });
   };
-}
-
-function checkVerb(verb: string): void {
-  if (verb === 'create') return;
-  const sentence = `the server does not allow this method on the requested resource: ${verb}`;
-  throw new ApiError('MethodNotAllowed', sentence);
 }

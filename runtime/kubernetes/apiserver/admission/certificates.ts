@@ -4,7 +4,7 @@
  */
 
 import { listAt, objectAt, stringAt } from '../../api/objects/read-path.ts';
-import { isSameJson, type JsonValue } from '../../api/schemas/protobuf/json-value.ts';
+import { isSameJson } from '../../api/schemas/protobuf/json-value.ts';
 import type { Authorizer } from '../authorization/authorizer.ts';
 import { readPem } from '../kinds/certificates/pem.ts';
 import { organizationsOf } from './certificate-subject.ts';
@@ -32,9 +32,7 @@ export function certificateSigning(authorizer: () => Promise<Authorizer>): Plugi
       const [next, last] = [objectAt(object, 'status'), objectAt(old, 'status')];
       const failures = (status: object) =>
         listAt(status, 'conditions').filter((one) => stringAt(one, 'type') === 'Failed');
-      const isSame =
-        next.certificate === last.certificate &&
-        isSameJson(failures(next) as JsonValue, failures(last) as JsonValue);
+      const isSame = next.certificate === last.certificate && isSameJson(failures(next), failures(last));
       const signer = stringAt(old, 'spec', 'signerName');
       if (isSame || (await isPermitted(authorizer, asked, 'sign', signer))) return;
       throw refuse(asked, `user not permitted to sign requests with signerName ${JSON.stringify(signer)}`);

@@ -7,6 +7,7 @@
 import { growsByItself, withPendingClass } from '../../api/objects/class-marks.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { isSet, stringAt } from '../../api/objects/read-path.ts';
+import { compareAsBytes } from '../../api/schemas/protobuf/json-value.ts';
 import { isOf, type Plugin, withSpec } from './plugin.ts';
 import type { Reads } from './reads.ts';
 
@@ -74,13 +75,12 @@ function newestMarked(classes: readonly ApiObject[], marks: readonly string[]): 
   const marked = classes.filter((one) => marks.some((mark) => annotation(one, mark) === 'true'));
   const made = (one: ApiObject): string => stringAt(one, 'metadata', 'creationTimestamp');
   const nameOf = ({ metadata }: ApiObject): string => metadata.name ?? '';
-  const [first] = marked.sort((a, b) =>
-    made(a) === made(b) ? (nameOf(a) < nameOf(b) ? -1 : 1) : made(a) < made(b) ? 1 : -1,
+  const [first] = marked.sort(
+    (a, b) => compareAsBytes(made(b), made(a)) || compareAsBytes(nameOf(a), nameOf(b)),
   );
   return first === undefined ? null : nameOf(first);
 }
 
 function annotation({ metadata }: ApiObject, name: string): string | undefined {
-  const annotations = (metadata.annotations ?? {}) as Readonly<Record<string, string>>;
-  return Object.hasOwn(annotations, name) ? annotations[name] : undefined;
+  return metadata.annotations?.[name];
 }

@@ -2,6 +2,8 @@
  * Checks requests and limits against the bounds of a LimitRange. Clients receive the returned messages
  * unchanged. Pure.
  */
+
+import type { Quantities } from '../../api/quantities.ts';
 import { nanosOf, writeQuantity } from '../../api/quantities.ts';
 import type {
   Container,
@@ -12,11 +14,9 @@ import type {
   PodSpec,
 } from '../../api/schemas/generated/types/api-core-v1.ts';
 
-type Amounts = Readonly<Record<string, string>>;
-
 interface Asking {
-  readonly requests: Amounts;
-  readonly limits: Amounts;
+  readonly requests: Quantities;
+  readonly limits: Quantities;
 }
 
 const one = 10n ** 9n;
@@ -51,7 +51,7 @@ function checkAll(limit: LimitRangeItem, asking: Asking): readonly string[] {
 }
 
 function each(
-  bounds: Amounts | undefined,
+  bounds: Quantities | undefined,
   check: (name: string, bound: string) => string | null,
 ): readonly string[] {
   return Object.entries(bounds ?? {}).flatMap(([name, bound]) => check(name, bound) ?? []);
@@ -108,7 +108,7 @@ function askingOf({ resources }: Container): Asking {
  */
 function wholePod({ containers, initContainers = [], resources }: PodSpec): Asking {
   const [main, initial] = [containers.map(askingOf), initContainers.map(askingOf)];
-  const add = (list: 'requests' | 'limits'): Amounts => {
+  const add = (list: 'requests' | 'limits'): Quantities => {
     const sums = sumOfAll(main.map((asking) => asking[list]));
     for (const [name, amount] of initial.flatMap((asking) => Object.entries(asking[list]))) {
       if (sums[name] === undefined || nanosOf(amount) > nanosOf(sums[name])) sums[name] = amount;
@@ -119,7 +119,7 @@ function wholePod({ containers, initContainers = [], resources }: PodSpec): Aski
 }
 
 /** Adds up the amounts by resource. Leaves out a resource that is missing in any of the lists. */
-function sumOfAll(lists: readonly Amounts[]): Record<string, string> {
+function sumOfAll(lists: readonly Quantities[]): Record<string, string> {
   const names = new Set(lists.flatMap((list) => Object.keys(list)));
   const shared = [...names].filter((name) => lists.every((list) => list[name] !== undefined));
   return Object.fromEntries(

@@ -3,14 +3,16 @@
  * claims. (plugin/pkg/admission/limitranger)
  */
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { Quantities } from '../../api/quantities.ts';
 import type {
   Container,
   LimitRange,
   PersistentVolumeClaim,
   Pod,
 } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { joinErrors } from '../../api/status.ts';
 import { checkClaim, checkPod } from './limit-bounds.ts';
-import { type Asked, isOf, joinComplaints, objectOf, type Plugin, refuse } from './plugin.ts';
+import { type Asked, isOf, objectOf, type Plugin, refuse } from './plugin.ts';
 import type { Reads } from './reads.ts';
 
 const annotation = 'kubernetes.io/limit-ranger';
@@ -29,7 +31,7 @@ export function limitRanger(reads: Reads): Plugin {
         const complaints = isOf(asked, 'pods', 'pods/resize')
           ? checkPod(objectOf<Pod>(asked), range)
           : checkClaim(objectOf<PersistentVolumeClaim>(asked), range);
-        if (complaints.length > 0) throw refuse(asked, joinComplaints(complaints));
+        if (complaints.length > 0) throw refuse(asked, joinErrors(complaints));
       }
     },
   };
@@ -52,14 +54,12 @@ async function rangesOf(reads: Reads, { namespace }: Asked): Promise<readonly Li
   return (await reads.list('limitRanges', namespace)) as unknown as readonly LimitRange[];
 }
 
-type Amounts = Readonly<Record<string, string>>;
-
 /** Sets the defaults, and lists them in a new annotation of the pod. */
 function withDefaults(pod: Pod, range: LimitRange): Pod {
   if (pod.spec === undefined) return pod;
   const ofContainers = (range.spec?.limits ?? []).filter(({ type }) => type === 'Container');
-  const limits: Amounts = Object.assign({}, ...ofContainers.map((one) => one.default ?? {}));
-  const requests: Amounts = Object.assign({}, ...ofContainers.map((one) => one.defaultRequest ?? {}));
+  const limits: Quantities = Object.assign({}, ...ofContainers.map((one) => one.default ?? {}));
+  const requests: Quantities = Object.assign({}, ...ofContainers.map((one) => one.defaultRequest ?? {}));
   const notes: string[] = [];
   const fill =
     (what: string) =>
@@ -87,7 +87,7 @@ function withDefaults(pod: Pod, range: LimitRange): Pod {
   return { ...pod, metadata, spec: { ...pod.spec, ...others, containers } };
 }
 
-function missing(wanted: Amounts, there: Amounts | undefined): readonly string[] {
+function missing(wanted: Quantities, there: Quantities | undefined): readonly string[] {
   return Object.keys(wanted)
     .filter((name) => there === undefined || !Object.hasOwn(there, name))
     .sort();

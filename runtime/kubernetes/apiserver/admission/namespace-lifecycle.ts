@@ -4,9 +4,10 @@
  * (k8s.io/apiserver/pkg/admission/plugin/namespace/lifecycle)
  */
 import { stringAt } from '../../api/objects/read-path.ts';
-import { ApiError, notFound } from '../../api/status.ts';
-import { type Asked, isOf, type Plugin, refuse } from './plugin.ts';
+import type { ApiError } from '../../api/status.ts';
+import { type Asked, isOf, type Plugin, refuse, refuseWithCause } from './plugin.ts';
 import type { Reads } from './reads.ts';
+import { existingNamespace } from './reads.ts';
 
 const protectedNamespaces: ReadonlySet<string> = new Set(['default', 'kube-system', 'kube-public']);
 
@@ -23,8 +24,7 @@ export function namespaceLifecycle(reads: Reads): Plugin {
       }
       if (isNamespace || namespace === '' || !checkedOperations.has(operation) || isReview(asked))
         return object;
-      const found = await reads.get('namespaces', '', namespace);
-      if (found === null) throw notFound({ group: '', resource: 'namespaces' }, namespace);
+      const found = await existingNamespace(reads, namespace);
       if (operation === 'CREATE' && stringAt(found, 'status', 'phase') === 'Terminating') {
         throw terminating(asked);
       }
@@ -40,11 +40,10 @@ function isReview(asked: Asked): boolean {
 function terminating(asked: Asked): ApiError {
   const { namespace } = asked;
   const why = `unable to create new content in namespace ${namespace} because it is being terminated`;
-  const { reason, message, details } = refuse(asked, why);
   const cause = {
     reason: 'NamespaceTerminating',
     message: `namespace ${namespace} is being terminated`,
     field: 'metadata.namespace',
   };
-  return new ApiError(reason, message, { ...details, causes: [cause] });
+  return refuseWithCause(asked, why, cause);
 }

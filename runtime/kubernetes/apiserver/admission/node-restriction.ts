@@ -4,18 +4,18 @@
  */
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { isSet, listAt, objectAt, stringAt } from '../../api/objects/read-path.ts';
-import { isSameJson, type JsonValue } from '../../api/schemas/protobuf/json-value.ts';
-import { conflict, notFound } from '../../api/status.ts';
+import { isSameJson } from '../../api/schemas/protobuf/json-value.ts';
+import { conflict, formatGroupResource, notFound } from '../../api/status.ts';
 import { groups } from '../../api/user.ts';
 import { podReferences } from '../authorization/pod-references.ts';
 import { readPem } from '../kinds/certificates/pem.ts';
+import { mirrorAnnotation } from '../kinds/core/pods/profile-annotations.ts';
 import { commonNamesOf } from './certificate-subject.ts';
 import { forbiddenLabels } from './node-labels.ts';
 import { type Asked, type Plugin, refuse } from './plugin.ts';
 import type { Reads } from './reads.ts';
 
 const namePrefix = 'system:node:';
-const mirrorAnnotation = 'kubernetes.io/config.mirror';
 
 export function nodeRestriction(reads: Reads): Plugin {
   return {
@@ -25,8 +25,7 @@ export function nodeRestriction(reads: Reads): Plugin {
       if (!user.groups.includes(groups.nodes) || !user.name.startsWith(namePrefix)) return;
       const node = user.name.slice(namePrefix.length);
       if (node === '') throw refuse(asked, `could not determine node from user ${JSON.stringify(user.name)}`);
-      const full = resource.group === '' ? resource.resource : `${resource.resource}.${resource.group}`;
-      const why = (await rules[full]?.(asked, node, reads)) ?? null;
+      const why = (await rules[formatGroupResource(resource)]?.(asked, node, reads)) ?? null;
       if (why !== null) throw refuse(asked, why);
     },
   };
@@ -233,5 +232,5 @@ function nodeOf(pod: ApiObject | null): string {
 }
 
 function isSame(a: unknown, b: unknown): boolean {
-  return isSameJson((a ?? {}) as JsonValue, (b ?? {}) as JsonValue);
+  return isSameJson(a ?? {}, b ?? {});
 }

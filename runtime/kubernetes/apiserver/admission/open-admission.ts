@@ -8,9 +8,7 @@ import type { Authorizer } from '../authorization/authorizer.ts';
 import type { Access } from '../http/api-server.ts';
 import { certificateApproval, certificateSigning, certificateSubjectRestriction } from './certificates.ts';
 import { defaultIngressClass, defaultStorageClass } from './default-classes.ts';
-import { denyServiceExternalIPs } from './deny-external-ips.ts';
 import { deviceAdminAccess } from './device-access.ts';
-import { celConditions } from './expressions/evaluate-condition.ts';
 import { limitRanger } from './limit-ranger.ts';
 import { namedDeviceAccess } from './named-devices.ts';
 import { namespaceLifecycle } from './namespace-lifecycle.ts';
@@ -29,11 +27,13 @@ import { runtimeClass } from './runtime-class.ts';
 import { serviceAccount } from './service-account.ts';
 import {
   defaultTolerationSeconds,
+  denyServiceExternalIPs,
   protectVolumes,
   refuseClaimResize,
   taintNewNodes,
 } from './small-plugins.ts';
 import { warnOfUnusedObjects } from './unused-objects.ts';
+import { celConditions } from './webhooks/conditions.ts';
 import { type WebhookOptions, webhookPlugins } from './webhooks/webhooks.ts';
 
 export interface AdmissionOptions {

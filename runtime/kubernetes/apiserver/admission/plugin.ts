@@ -4,7 +4,8 @@
  */
 
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { type ApiError, forbidden } from '../../api/status.ts';
+import type { StatusCause, StatusReason } from '../../api/status.ts';
+import { ApiError, forbidden, formatGroupResource } from '../../api/status.ts';
 import type { UserInfo } from '../../api/user.ts';
 import type { AdmissionRequest } from '../handlers/admission.ts';
 
@@ -26,8 +27,7 @@ export interface Plugin {
 
 /** @param names such as `pods`, `deployments.apps` or `pods/status` */
 export function isOf({ resource, subresource }: Asked, ...names: readonly string[]): boolean {
-  const { group, resource: plural } = resource;
-  const full = group === '' ? plural : `${plural}.${group}`;
+  const full = formatGroupResource(resource);
   return names.includes(subresource === '' ? full : `${full}/${subresource}`);
 }
 
@@ -53,8 +53,13 @@ export function refuse({ resource, name, object }: Asked, why: string): ApiError
   return forbidden(resource, [name, own, generateName].find((text) => text !== '') ?? 'Unknown', why);
 }
 
-/** Joins distinct messages in the format of Go's aggregate errors. */
-export function joinComplaints(complaints: readonly string[]): string {
-  const all = [...new Set(complaints)];
-  return all.length === 1 ? (all[0] as string) : `[${all.join(', ')}]`;
+/** Like `refuse`, for errors that clients recognize by their cause. */
+export function refuseWithCause(
+  asked: Asked,
+  why: string,
+  cause: StatusCause,
+  reason: StatusReason = 'Forbidden',
+): ApiError {
+  const { message, details } = refuse(asked, why);
+  return new ApiError(reason, message, { ...details, causes: [cause] });
 }

@@ -5,11 +5,10 @@
 import { stringAt } from '../../api/objects/read-path.ts';
 import { nanosOf, type Quantities } from '../../api/quantities.ts';
 import type { Node, PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
-import { ApiError } from '../../api/status.ts';
 import { podSpecOf } from '../kinds/core/pods/check-pod.ts';
 import { podTotal } from '../kinds/core/pods/pod-resources.ts';
 import { isSame } from '../kinds/meta/field-checks.ts';
-import { isOf, type Plugin, refuse } from './plugin.ts';
+import { isOf, type Plugin, refuse, refuseWithCause } from './plugin.ts';
 import type { Reads } from './reads.ts';
 
 const topologyKeys = ['topology.kubernetes.io/zone', 'topology.kubernetes.io/region'];
@@ -52,12 +51,9 @@ export function refuseInfeasibleResize(reads: Reads): Plugin {
         );
       const lacking = shortages(podTotal(spec, 'requests'), allocatable);
       if (lacking.length === 0) return;
-      const { message, details } = refuse(
-        asked,
-        `node didn't have enough allocatable resources: ${lacking.join('; ')}`,
-      );
+      const why = `node didn't have enough allocatable resources: ${lacking.join('; ')}`;
       // Autoscalers recognize the refusal by this cause.
-      throw new ApiError('Forbidden', message, { ...details, causes: [{ reason: 'NodeCapacity' }] });
+      throw refuseWithCause(asked, why, { reason: 'NodeCapacity' });
     },
   };
 }

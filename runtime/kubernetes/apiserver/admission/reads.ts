@@ -1,6 +1,7 @@
 /** The objects of the cluster that admission plugins read. */
 
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { notFound } from '../../api/status.ts';
 import type { ResourceName } from '../handlers/kinds.ts';
 
 const webhooks = 'admissionregistration.k8s.io';
@@ -45,4 +46,11 @@ export interface Reads {
    * @param namespace '' for all namespaces
    */
   readonly list: (resource: ReadResource, namespace: string) => Promise<readonly ApiObject[]>;
+}
+
+/** @throws ApiError (404) */
+export async function existingNamespace(reads: Reads, name: string): Promise<ApiObject> {
+  const found = await reads.get('namespaces', '', name);
+  if (found === null) throw notFound({ group: '', resource: 'namespaces' }, name);
+  return found;
 }

@@ -3,14 +3,14 @@
  * whose own overhead or node selector contradicts its RuntimeClass.
  * (plugin/pkg/admission/runtimeclass)
  */
+
+import type { Quantities } from '../../api/quantities.ts';
 import { compareQuantities } from '../../api/quantities.ts';
-import type { Pod, PodSpec, Toleration } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { Pod, PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { RuntimeClass } from '../../api/schemas/generated/types/api-node-v1.ts';
-import { isSameJson, type JsonValue } from '../../api/schemas/protobuf/json-value.ts';
+import { isSameJson } from '../../api/schemas/protobuf/json-value.ts';
 import { type Asked, isOf, objectOf, type Plugin, refuse, withSpec } from './plugin.ts';
 import type { Reads } from './reads.ts';
-
-type Amounts = Readonly<Record<string, string>>;
 
 export function runtimeClass(reads: Reads): Plugin {
   return {
@@ -67,18 +67,14 @@ function placementOf(
     throw refuse(asked, why);
   }
   const own = tolerations ?? [];
-  const added = (scheduling.tolerations ?? []).filter((one) => !own.some((there) => isSame(there, one)));
+  const added = (scheduling.tolerations ?? []).filter((one) => !own.some((there) => isSameJson(there, one)));
   return {
     ...(Object.keys(wanted).length === 0 ? {} : { nodeSelector: { ...nodeSelector, ...wanted } }),
     ...(added.length === 0 ? {} : { tolerations: [...own, ...added] }),
   };
 }
 
-function isSame(a: Toleration, b: Toleration): boolean {
-  return isSameJson(a as JsonValue, b as JsonValue);
-}
-
-function isSameAmounts(a: Amounts, b: Amounts): boolean {
+function isSameAmounts(a: Quantities, b: Quantities): boolean {
   const names = Object.keys(a);
   return (
     names.length === Object.keys(b).length &&

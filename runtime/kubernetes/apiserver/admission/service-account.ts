@@ -10,6 +10,7 @@ import type {
   Volume,
   VolumeMount,
 } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { mirrorAnnotation } from '../kinds/core/pods/profile-annotations.ts';
 import { type Asked, isOf, objectOf, type Plugin, refuse, withSpec } from './plugin.ts';
 import type { Reads } from './reads.ts';
 import { checkMirrorPod, checkSecrets } from './service-account-checks.ts';
@@ -25,7 +26,6 @@ export interface ServiceAccountOptions {
   readonly wait: () => Promise<void>;
 }
 
-const mirrorAnnotation = 'kubernetes.io/config.mirror';
 const mountPath = '/var/run/secrets/kubernetes.io/serviceaccount';
 const volumePrefix = 'kube-api-access-';
 /**

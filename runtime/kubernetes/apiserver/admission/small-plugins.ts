@@ -1,6 +1,6 @@
 /**
- * Small plugins: default tolerations of pods, taints of new nodes, finalizers of volumes, and a check before
- * a volume claim is resized. (plugin/pkg/admission/defaulttolerationseconds, nodetaint,
+ * Small plugins: default tolerations of pods, taints of new nodes, finalizers of volumes, and checks of
+ * claims and external IPs. (plugin/pkg/admission/defaulttolerationseconds, nodetaint,
  * storage/storageobjectinuseprotection, storage/persistentvolume/resize)
  */
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
@@ -10,6 +10,7 @@ import type {
   Node,
   PersistentVolumeClaim,
   Pod,
+  Service,
   Toleration,
 } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { isOf, objectOf, oldOf, type Plugin, refuse, withSpec } from './plugin.ts';
@@ -102,4 +103,16 @@ export function refuseClaimResize(reads: Reads): Plugin {
 
 function sizeOf({ spec }: PersistentVolumeClaim): bigint {
   return nanosOf(spec?.resources?.requests?.storage);
+}
+
+/** Refuses new `externalIPs`. (plugin/pkg/admission/network/denyserviceexternalips) */
+export function denyServiceExternalIPs(isEnabled: () => boolean | undefined): Plugin {
+  return {
+    validate: async (asked) => {
+      if (!isOf(asked, 'services') || !isEnabled()) return;
+      const before = new Set(oldOf<Service | null>(asked)?.spec?.externalIPs);
+      if (objectOf<Service | null>(asked)?.spec?.externalIPs?.some((address) => !before.has(address)))
+        throw refuse(asked, 'Use of external IPs is denied by admission control');
+    },
+  };
 }

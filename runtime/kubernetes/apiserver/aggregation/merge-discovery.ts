@@ -1,45 +1,37 @@
 /** Merges the discovery documents of this server and of extension servers, sorted by group priority. Pure. */
-import type { AggregatedDiscovery } from '../discovery/aggregated.ts';
-import type { ApiGroup, ApiGroupList } from '../discovery/plain.ts';
+
+import type { APIGroupDiscoveryList } from '../../api/schemas/generated/types/api-apidiscovery-v2.ts';
+import type { APIGroup, APIGroupList } from '../../api/schemas/generated/types/meta-v1.ts';
 import { customPriority, groupPriority, localPriority } from './local-priorities.ts';
 import type { RemoteVersion } from './remote-discovery.ts';
 
-type Groups = ApiGroupList['groups'];
-type Group = Groups[number];
-
 /** Merges `/apis` in the aggregated format, which includes all resources. */
 export function mergeAggregated(
-  own: AggregatedDiscovery,
+  own: APIGroupDiscoveryList,
   remotes: readonly RemoteVersion[],
-): AggregatedDiscovery {
+): APIGroupDiscoveryList {
   if (remotes.length === 0) return own;
-  const named = own.items.map((item) => ({ name: item.metadata.name ?? '', versions: item.versions, item }));
+  const named = own.items.map((item) => ({ name: item.metadata?.name ?? '', versions: item.versions ?? [] }));
   const merged = mergeGroups(named, remotes, ({ service, resources, freshness }) => ({
     version: service.version,
     resources,
     freshness,
   }));
   const items = merged.map(({ name, versions }) => {
-    const known = own.items.find(({ metadata }) => metadata.name === name);
+    const known = own.items.find(({ metadata }) => metadata?.name === name);
     return { metadata: known?.metadata ?? { name, creationTimestamp: null }, versions };
   });
-  return { ...own, items } as AggregatedDiscovery;
+  return { ...own, items } as APIGroupDiscoveryList;
 }
 
 /** Merges `/apis` in the plain format, which lists only groups and versions. */
-export function mergePlain(own: ApiGroupList, remotes: readonly RemoteVersion[]): ApiGroupList {
+export function mergePlain(own: APIGroupList, remotes: readonly RemoteVersion[]): APIGroupList {
   if (remotes.length === 0) return own;
   const merged = mergeGroups(own.groups, remotes, ({ service: { group, version } }) => ({
     groupVersion: `${group}/${version}`,
     version,
   }));
-  const groups = merged.map(
-    ({ name, versions }): Group => ({
-      name,
-      versions,
-      preferredVersion: versions[0] as Group['preferredVersion'],
-    }),
-  );
+  const groups = merged.map(({ name, versions }) => ({ name, versions, preferredVersion: versions[0] }));
   return { ...own, groups };
 }
 
@@ -48,13 +40,13 @@ export function mergePlain(own: ApiGroupList, remotes: readonly RemoteVersion[])
  * @param own null if this server does not serve the group
  */
 export function mergeGroup(
-  own: ApiGroup | null,
+  own: APIGroup | null,
   group: string,
   remotes: readonly RemoteVersion[],
-): ApiGroup | null {
+): APIGroup | null {
   const ofGroup = remotes.filter(({ service }) => service.group === group);
   if (ofGroup.length === 0) return own;
-  const list: ApiGroupList = { kind: 'APIGroupList', apiVersion: 'v1', groups: own === null ? [] : [own] };
+  const list: APIGroupList = { kind: 'APIGroupList', apiVersion: 'v1', groups: own === null ? [] : [own] };
   const [merged] = mergePlain(list, ofGroup).groups;
   return merged === undefined ? own : { kind: 'APIGroup', apiVersion: 'v1', ...merged };
 }

@@ -44,7 +44,7 @@ export function openAggregation(options: AggregationOptions): Aggregation {
   const services = followRemoteServices(options.store, () => discovery.changed());
   const others = (): readonly RemoteService[] =>
     services.all().filter(({ group, version }) => !options.isBuiltIn(group, version));
-  const discovery = openRemoteDiscovery({ services: { all: others }, caller });
+  const discovery = openRemoteDiscovery(others, caller);
   const serviceOf = (named: readonly [group: string, version: string] | null): RemoteService | null => {
     const service = named === null ? null : services.of(...named);
     return service === null || options.isBuiltIn(service.group, service.version) ? null : service;

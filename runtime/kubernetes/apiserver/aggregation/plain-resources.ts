@@ -2,18 +2,10 @@
  * Converts the discovery document of one group-version (`APIResourceList`) to the format of aggregated
  * discovery. (k8s.io/apiserver/pkg/endpoints: ConvertGroupVersionIntoToDiscovery) Pure.
  */
-import { isSet, listAt, stringAt, stringsAt } from '../../api/objects/read-path.ts';
+import { booleanAt, listAt, stringAt, stringsAt } from '../../api/objects/read-path.ts';
+import type { APIResourceDiscovery } from '../../api/schemas/generated/types/api-apidiscovery-v2.ts';
 
-interface Described {
-  readonly resource: string;
-  readonly responseKind: { readonly group: string; readonly version: string; readonly kind: string };
-  readonly scope: 'Namespaced' | 'Cluster';
-  readonly singularResource: string;
-  readonly verbs: readonly string[];
-  readonly shortNames?: readonly string[];
-  readonly categories?: readonly string[];
-  subresources?: object[];
-}
+type Described = Omit<APIResourceDiscovery, 'subresources'> & { subresources?: object[] };
 
 /** @returns items as `APIResourceDiscovery` */
 export function readPlainResources(document: unknown, group: string, version: string): readonly object[] {
@@ -45,14 +37,10 @@ function describe(item: unknown, group: string, version: string): Described {
       version: stringAt(item, 'version') || version,
       kind: stringAt(item, 'kind'),
     },
-    scope: isNamespaced(item) ? 'Namespaced' : 'Cluster',
+    scope: booleanAt(item, 'namespaced') ? 'Namespaced' : 'Cluster',
     singularResource: stringAt(item, 'singularName'),
     verbs: stringsAt(item, 'verbs'),
     ...(shortNames.length === 0 ? {} : { shortNames }),
     ...(categories.length === 0 ? {} : { categories }),
   };
-}
-
-function isNamespaced(item: unknown): boolean {
-  return isSet(item) && (item as { readonly namespaced?: unknown }).namespaced === true;
 }

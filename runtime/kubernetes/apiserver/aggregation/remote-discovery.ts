@@ -12,7 +12,7 @@ import { groups } from '../../api/user.ts';
 import { readAnswer } from '../outgoing/read-answer.ts';
 import { belowPath, type Swagger } from './merge-swagger.ts';
 import { readPlainResources } from './plain-resources.ts';
-import type { RemoteService, RemoteServices } from './remote-services.ts';
+import type { RemoteService } from './remote-services.ts';
 import type { ServiceCaller } from './service-caller.ts';
 
 /** The discovery data of one group-version. */
@@ -30,18 +30,6 @@ export interface RemoteVersion {
    * This group-version's part of the server's OpenAPI v2 document. Null if the server returned no document.
    */
   readonly swagger: Swagger | null;
-}
-
-export interface RemoteDiscovery {
-  readonly versions: () => readonly RemoteVersion[];
-  /** Must be called when the APIServices have changed. */
-  readonly changed: () => void;
-  readonly close: () => void;
-}
-
-export interface RemoteDiscoveryOptions {
-  readonly services: Pick<RemoteServices, 'all'>;
-  readonly caller: ServiceCaller;
 }
 
 /** The user that reads discovery documents from extension servers. */
@@ -67,7 +55,7 @@ interface Known {
   readonly stop: AbortController;
 }
 
-export function openRemoteDiscovery({ services, caller }: RemoteDiscoveryOptions): RemoteDiscovery {
+export function openRemoteDiscovery(services: () => readonly RemoteService[], caller: ServiceCaller) {
   const known = new Map<string, Known>();
   const look = async (service: RemoteService, entry: Known): Promise<void> => {
     const found = await ask(caller, service, entry).catch(() => null);
@@ -85,14 +73,15 @@ export function openRemoteDiscovery({ services, caller }: RemoteDiscoveryOptions
     return entry;
   };
   return {
-    versions: () =>
-      services.all().map((service) => {
+    versions: (): readonly RemoteVersion[] =>
+      services().map((service) => {
         const entry = known.get(nameOf(service));
         const { resources = [], freshness = 'Stale' as const, openApiUrl = '', swagger = null } = entry ?? {};
         return { service, resources, freshness, openApiUrl, swagger };
       }),
-    changed: () => {
-      const wanted = new Map(services.all().map((service) => [nameOf(service), service]));
+    /** Must be called when the APIServices have changed. */
+    changed: (): void => {
+      const wanted = new Map(services().map((service) => [nameOf(service), service]));
       for (const name of known.keys()) if (!wanted.has(name)) forget(name);
       for (const [name, service] of wanted) {
         const fingerprint = JSON.stringify(service);

@@ -1,7 +1,9 @@
 /** The group-versions that extension servers serve, according to the stored APIServices. */
 import type { Store } from '../../../datastore/store.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { isSet, listAt, numberAt, objectAt, stringAt } from '../../api/objects/read-path.ts';
+import { hasCondition } from '../../api/objects/object-state.ts';
+import { isSet, numberAt, objectAt, stringAt } from '../../api/objects/read-path.ts';
+import type { APIService } from '../../api/schemas/generated/types/apiregistration-v1.ts';
 import { mirrorObjects } from '../storage/mirror.ts';
 
 export interface RemoteService {
@@ -19,18 +21,11 @@ export interface RemoteService {
   readonly isAvailable: boolean;
 }
 
-export interface RemoteServices {
-  /** Returns null if no extension server serves the group-version. */
-  readonly of: (group: string, version: string) => RemoteService | null;
-  readonly all: () => readonly RemoteService[];
-  readonly close: () => void;
-}
-
 export const apiServicesPrefix = '/registry/apiregistration.k8s.io/apiservices/';
 const httpsPort = 443;
 
 /** @param onChange called after every change of an APIService that refers to an extension server */
-export function followRemoteServices(store: Store, onChange: () => void): RemoteServices {
+export function followRemoteServices(store: Store, onChange: () => void) {
   const known = new Map<string, RemoteService>();
   const mirror = mirrorObjects(store, apiServicesPrefix, {
     onPut: (object) => {
@@ -45,7 +40,8 @@ export function followRemoteServices(store: Store, onChange: () => void): Remote
     },
   });
   return {
-    of: (group, version) => known.get(`${version}.${group}`) ?? null,
+    /** Returns null if no extension server serves the group-version. */
+    of: (group: string, version: string) => known.get(`${version}.${group}`) ?? null,
     all: () => [...known.values()],
     close: mirror.close,
   };
@@ -69,8 +65,6 @@ export function readRemoteService(object: ApiObject): RemoteService | null {
     port: numberAt(spec, 'service', 'port') || httpsPort,
     authorities: Buffer.from(bundle, 'base64').toString('utf8'),
     skipsVerification: spec.insecureSkipTLSVerify === true,
-    isAvailable: listAt(object, 'status', 'conditions').some(
-      (condition) => stringAt(condition, 'type') === 'Available' && stringAt(condition, 'status') === 'True',
-    ),
+    isAvailable: hasCondition(object as APIService, 'Available'),
   };
 }

@@ -2,6 +2,7 @@
 
 import { cut } from '../../../base/logging/redact.ts';
 import { objectAt, stringAt } from '../../api/objects/read-path.ts';
+import { withoutUndefined } from '../../api/schemas/protobuf/json-value.ts';
 import type { UserInfo } from '../../api/user.ts';
 import type { RequestInfo } from '../request/request-info.ts';
 import type { AuditPlan, Stage } from './policy.ts';
@@ -110,10 +111,7 @@ function referenceOf(info: Extract<RequestInfo, { kind: 'resource' }>, body: unk
 function statusOf(code: number, answer: unknown): object {
   const { kind, message, reason, status, details } = objectAt(answer);
   if (kind !== 'Status') return { metadata: {}, code };
-  const said = Object.entries({ status, message, reason, details }).filter(
-    ([, value]) => value !== undefined,
-  );
-  return { metadata: {}, ...Object.fromEntries(said), code };
+  return withoutUndefined({ metadata: {}, status, message, reason, details, code });
 }
 
 function withoutManagedFields(object: unknown): unknown {

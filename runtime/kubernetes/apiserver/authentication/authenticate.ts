@@ -5,6 +5,7 @@
  * (pkg/kubeapiserver/authenticator/config.go)
  */
 import type { X509Certificate } from 'node:crypto';
+import { oncePerObject } from '../../../base/once-per-object.ts';
 import { anonymous, type UserInfo, withAuthenticatedGroup } from '../../api/user.ts';
 import { type PresentedToken, tokenOfHeader, tokenOfProtocols } from './bearer-token.ts';
 import {
@@ -74,14 +75,8 @@ export async function authenticate(
     : { kind: 'refused', why: 'no credentials' };
 }
 
-const completeUsers = new WeakMap<UserInfo, UserInfo>();
-
 /** A cached token keeps giving the same object, so that RBAC can remember its bindings. */
-function completeUser(user: UserInfo): UserInfo {
-  const complete = completeUsers.get(user) ?? withAuthenticatedGroup(user);
-  completeUsers.set(user, complete);
-  return complete;
-}
+const completeUser = oncePerObject(withAuthenticatedGroup);
 
 /** Identifies the user of a token, for a TokenReview. */
 export async function authenticateToken(

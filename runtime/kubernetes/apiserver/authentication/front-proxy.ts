@@ -3,6 +3,7 @@
  * server is a proxy for extension servers. (k8s.io/apiserver/pkg/authentication/request/headerrequest) Pure.
  */
 
+import { orNull } from '../../../base/or-null.ts';
 import type { UserInfo } from '../../api/user.ts';
 import { type Headers, toHeaderText } from './headers.ts';
 
@@ -64,11 +65,7 @@ export function readExtra(
 
 /** Returns the key unchanged if it has an invalid escape. */
 function unescapeKey(key: string): string {
-  try {
-    return decodeURIComponent(key);
-  } catch {
-    return key;
-  }
+  return orNull(() => decodeURIComponent(key)) ?? key;
 }
 
 /** Escapes the percent sign and all characters that are not allowed in a header name. */

@@ -4,6 +4,8 @@
  * algorithm `none`, or with a public key used as a shared secret.
  */
 import { type KeyObject, sign, verify } from 'node:crypto';
+import { orNull } from '../../../base/or-null.ts';
+import { isObject } from '../../api/schemas/protobuf/json-value.ts';
 
 export type SigningAlgorithm = 'RS256' | 'ES256' | 'ES384' | 'ES512';
 
@@ -84,10 +86,6 @@ function keyInput(key: KeyObject): { readonly key: KeyObject; readonly dsaEncodi
 }
 
 function readObject(part: string): Claims | null {
-  try {
-    const value: unknown = JSON.parse(Buffer.from(part, 'base64url').toString());
-    return typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as Claims) : null;
-  } catch {
-    return null;
-  }
+  const value: unknown = orNull(() => JSON.parse(Buffer.from(part, 'base64url').toString()));
+  return isObject(value) ? value : null;
 }

@@ -6,9 +6,11 @@ import { createPublicKey, type KeyObject, type webcrypto } from 'node:crypto';
 import { follow } from '../../../base/http/follow.ts';
 import { codeOf, reasonOf, remedyOf } from '../../../base/http/http-error.ts';
 import { messageOf } from '../../../base/message-of.ts';
+import { orNull } from '../../../base/or-null.ts';
 import { listAt, stringAt } from '../../api/objects/read-path.ts';
 import { readAnswer } from '../outgoing/read-answer.ts';
 import { type ProviderKeys, slashAdvice } from './oidc.ts';
+import type { VerificationKey } from './token-keys.ts';
 
 export interface ProviderOptions {
   readonly issuer: string;
@@ -40,7 +42,7 @@ const requestTimeoutMilliseconds = 10_000;
 const maxKeys = 64;
 
 export function providerKeys(issuer: string, fetchDocument: FetchDocument): ProviderKeys {
-  let known: readonly ProviderKey[] = [];
+  let known: readonly VerificationKey[] = [];
   let fetchedAtMilliseconds = Number.NEGATIVE_INFINITY;
   let askedAtMilliseconds = Number.NEGATIVE_INFINITY;
   let running: Promise<void> | null = null;
@@ -110,12 +112,7 @@ export function fetchFrom({ issuer, ca }: ProviderOptions, signal?: AbortSignal)
   };
 }
 
-interface ProviderKey {
-  readonly key: KeyObject;
-  readonly keyId: string;
-}
-
-async function fetchKeys(issuer: string, fetchDocument: FetchDocument): Promise<readonly ProviderKey[]> {
+async function fetchKeys(issuer: string, fetchDocument: FetchDocument): Promise<readonly VerificationKey[]> {
   const address = `${issuer.replace(/\/$/, '')}/.well-known/openid-configuration`;
   const configuration = await fetchDocument(address);
   const named = stringAt(configuration, 'issuer');
@@ -133,13 +130,9 @@ async function fetchKeys(issuer: string, fetchDocument: FetchDocument): Promise<
 }
 
 /** Leaves out keys that are not for signatures, and keys that cannot be read. */
-function readKey(value: unknown): readonly ProviderKey[] {
+function readKey(value: unknown): readonly VerificationKey[] {
   const use = stringAt(value, 'use');
   if (use !== '' && use !== 'sig') return [];
-  try {
-    const key = createPublicKey({ key: value as webcrypto.JsonWebKey, format: 'jwk' });
-    return [{ key, keyId: stringAt(value, 'kid') }];
-  } catch {
-    return [];
-  }
+  const key = orNull(() => createPublicKey({ key: value as webcrypto.JsonWebKey, format: 'jwk' }));
+  return key === null ? [] : [{ key, keyId: stringAt(value, 'kid') }];
 }

@@ -5,13 +5,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { listAt } from '../../api/objects/read-path.ts';
-import { type ApiError, forbidden, notFound } from '../../api/status.ts';
+import { type ApiError, forbidden, joinErrors, notFound } from '../../api/status.ts';
 import type { UserInfo } from '../../api/user.ts';
 import type { ResourceAttributes } from './attributes.ts';
 import { type Authorizer, isMaster } from './authorizer.ts';
 import { compactRules, describeRule, missingRules } from './covers.ts';
 import { type PolicyRule, rulesOf } from './policy-rule.ts';
-import { aggregate, referencedRules, rulesFor } from './rbac.ts';
+import { referencedRules, rulesFor } from './rbac.ts';
 import { type RbacReader, readBinding } from './rbac-index.ts';
 
 export interface EscalationContext {
@@ -120,7 +120,7 @@ function missingRights(
   const lines = [...new Set(compactRules(missing).map(describeRule))].sort();
   const groups = user.groups.map((one) => JSON.stringify(one)).join(' ');
   const start = `user ${JSON.stringify(user.name)} (groups=[${groups}]) is attempting to grant RBAC permissions not currently held:`;
-  const errors = owned.errors.length === 0 ? '' : `; resolution errors: [${aggregate(owned.errors)}]`;
+  const errors = owned.errors.length === 0 ? '' : `; resolution errors: [${joinErrors(owned.errors)}]`;
   return `${start}\n${lines.join('\n')}${errors}`;
 }
 

@@ -3,6 +3,7 @@
  * group and each extra value. (k8s.io/apiserver/pkg/endpoints/filters/impersonation.go) Pure.
  */
 
+import { dnsSubdomain } from '../../api/objects/name-rules.ts';
 import { ApiError } from '../../api/status.ts';
 import { anonymousName, groups as knownGroups, type UserInfo } from '../../api/user.ts';
 import { readExtra } from '../authentication/front-proxy.ts';
@@ -10,7 +11,6 @@ import type { Headers } from '../authentication/headers.ts';
 import { accountGroups, readAccountUserName } from '../authentication/service-account-name.ts';
 import { type Attributes, forbiddenRequest, type ResourceAttributes } from './attributes.ts';
 import type { Authorizer } from './authorizer.ts';
-import { impersonateConstrained } from './constrained-impersonation.ts';
 
 export type Impersonation =
   | { readonly kind: 'none' }
@@ -91,4 +91,54 @@ function completeGroups({ name, groups }: UserInfo): readonly string[] {
   const { authenticated, unauthenticated } = knownGroups;
   if (name === anonymousName) return own.includes(unauthenticated) ? own : [...own, unauthenticated];
   return own.includes(authenticated) || own.includes(unauthenticated) ? own : [...own, authenticated];
+}
+
+interface Mode {
+  readonly name: string;
+  /** Replaces these attributes in the questions about the identity. */
+  readonly about?: Partial<ResourceAttributes>;
+}
+
+/**
+ * Impersonation that is allowed only for certain requests. The real user needs `impersonate:MODE` for the
+ * identity, and `impersonate-on:MODE:VERB` for the request. (KEP-5284)
+ * Returns the impersonated user, or null if no mode allows the request.
+ * @param questions those of unconstrained impersonation
+ */
+function impersonateConstrained(
+  request: Attributes,
+  wanted: UserInfo,
+  questions: readonly ResourceAttributes[],
+  authorizer: Authorizer,
+): UserInfo | null {
+  const mode = modesFor(request.user, wanted, questions.length === 1).find(({ name, about }) => {
+    const identity = { ...about, verb: `impersonate:${name}`, group: 'authentication.k8s.io', version: 'v1' };
+    return [
+      { ...request, verb: `impersonate-on:${name}:${request.verb}` },
+      ...questions.map((one) => ({ ...one, ...identity })),
+    ].every((one) => authorizer(one).isAllowed);
+  });
+  if (mode === undefined) return null;
+  return mode.about?.resource === 'nodes' ? { ...wanted, groups: ['system:nodes'] } : wanted;
+}
+
+function modesFor(asker: UserInfo, { name, groups, extra }: UserInfo, isOnlyName: boolean): readonly Mode[] {
+  if (readAccountUserName(name) !== null) return isOnlyName ? [{ name: 'serviceaccount' }] : [];
+  const node = /^system:node:(.*)$/s.exec(name)?.[1];
+  if (node === undefined) {
+    const isExtraValid = Object.entries(extra).every(
+      ([key, values]) => key.includes('/') && !values.includes(''),
+    );
+    return isExtraValid && !groups.includes('') && !groups.includes('system:masters')
+      ? [{ name: 'user-info' }]
+      : [];
+  }
+  if (!isOnlyName || dnsSubdomain(node).length > 0) return [];
+  const runsThere =
+    readAccountUserName(asker.name) !== null &&
+    asker.extra['authentication.kubernetes.io/node-name']?.join() === node;
+  return [
+    ...(runsThere ? [{ name: 'associated-node', about: { resource: 'nodes', name: '*' } }] : []),
+    { name: 'arbitrary-node', about: { resource: 'nodes', name: node } },
+  ];
 }

@@ -2,6 +2,8 @@
  * Authorizes requests by RBAC roles and bindings. (plugin/pkg/auth/authorizer/rbac,
  * pkg/registry/rbac/validation) Pure.
  */
+
+import { joinErrors } from '../../api/status.ts';
 import type { UserInfo } from '../../api/user.ts';
 import type { Attributes } from './attributes.ts';
 import type { Authorizer, Decision } from './authorizer.ts';
@@ -45,12 +47,6 @@ export function referencedRules(
   return rules ?? `${kind.toLowerCase()}.rbac.authorization.k8s.io ${JSON.stringify(name)} not found`;
 }
 
-/** Joins errors in the format of Go's aggregate errors: a single one as it is, several in brackets. */
-export function aggregate(errors: readonly string[]): string {
-  const [first = '', ...others] = [...new Set(errors)];
-  return others.length === 0 ? first : `[${[first, ...others].join(', ')}]`;
-}
-
 function decide(reader: RbacReader, attributes: Attributes): Decision {
   const errors: string[] = [];
   const namespace = attributes.kind === 'resource' ? attributes.namespace : '';
@@ -62,7 +58,7 @@ function decide(reader: RbacReader, attributes: Attributes): Decision {
       return { isAllowed: true, reason: `RBAC: allowed by ${describe(applied)}` };
     }
   }
-  return { isAllowed: false, reason: errors.length === 0 ? '' : `RBAC: ${aggregate(errors)}` };
+  return { isAllowed: false, reason: errors.length === 0 ? '' : `RBAC: ${joinErrors(errors)}` };
 }
 
 function bindingsFor(reader: RbacReader, user: UserInfo, namespace: string): readonly AppliedBinding[] {

@@ -10,6 +10,7 @@ import type {
   CustomResourceDefinitionStatus,
 } from '../../api/schemas/generated/types/apiextensions-v1.ts';
 import { stringifyJson } from '../../api/schemas/json-text.ts';
+import { withoutUndefined } from '../../api/schemas/protobuf/json-value.ts';
 import { approvalOf } from './api-approval.ts';
 import { conditionOf, hasCondition, isTerminating } from './definition.ts';
 
@@ -106,8 +107,7 @@ function acceptedNames(
   take('kind', 'KindConflict', taken.kinds);
   take('listKind', 'ListKindConflict', taken.kinds);
   names.categories = wanted.categories;
-  const known = Object.fromEntries(Object.entries(names).filter(([, value]) => value !== undefined));
-  return { names: known, conflict: conflicts.at(-1) ?? null };
+  return { names: withoutUndefined(names), conflict: conflicts.at(-1) ?? null };
 }
 
 function isOther(one: CustomResourceDefinition, definition: CustomResourceDefinition): boolean {

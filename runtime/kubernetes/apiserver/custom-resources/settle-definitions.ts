@@ -8,11 +8,9 @@
 import { clearTimeout, setTimeout } from '../../../base/host/time.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import type { CustomResourceDefinition } from '../../api/schemas/generated/types/apiextensions-v1.ts';
-import { ApiError } from '../../api/status.ts';
 import { noAdmission } from '../handlers/admission.ts';
-import { deleteObject } from '../handlers/delete.ts';
+import { deleteListed } from '../handlers/delete.ts';
 import type { WriteDependencies } from '../handlers/dependencies.ts';
-import type { ServedKind } from '../handlers/served-kind.ts';
 import type { CustomKinds } from './custom-kinds.ts';
 import { asDefinition, isTerminating } from './definition.ts';
 import { cleanupFinalizer, planCleanup, planDefinition, withCondition } from './plan-definition.ts';
@@ -87,13 +85,14 @@ async function settle(
 
 async function cleanUp(options: SettleOptions, definition: CustomResourceDefinition): Promise<boolean> {
   const { kinds, dependencies } = options;
-  const objects = await objectsOf(kinds, definition);
-  const step = planCleanup(definition, objects?.places.length ?? 0);
+  const kind = kinds.storedKind(definition);
+  const { items = [] } = (await kind?.objects.list('', { kind: 'newest', limit: 0 })) ?? {};
+  const step = planCleanup(definition, items.length);
   switch (step.kind) {
     case 'none':
       return false;
     case 'deleteObjects':
-      if (objects !== null) await deleteAll(options, objects.kind, objects.places);
+      if (kind !== null) await deleteListed(kind, items, ownDeletion, dependencies);
       return true;
     case 'release':
       await change(kinds, definition, (current) => ({
@@ -108,44 +107,16 @@ async function cleanUp(options: SettleOptions, definition: CustomResourceDefinit
   }
 }
 
-interface Objects {
-  readonly kind: ServedKind;
-  readonly places: readonly string[];
-}
-
-async function objectsOf(kinds: CustomKinds, definition: CustomResourceDefinition): Promise<Objects | null> {
-  const kind = kinds.storedKind(definition);
-  if (kind === null) return null;
-  const { items } = await kind.objects.list('', { kind: 'newest', limit: 0 });
-  return { kind, places: items.map(({ place }) => place) };
-}
-
-const self = { name: 'system:apiserver', uid: '', groups: ['system:masters'], extra: {} };
-
-async function deleteAll(
-  { dependencies }: SettleOptions,
-  kind: ServedKind,
-  places: readonly string[],
-): Promise<void> {
-  for (const place of places) {
-    const at = place.lastIndexOf('/');
-    const target = { namespace: place.slice(0, Math.max(0, at)), name: place.slice(at + 1) };
-    const request = {
-      ...target,
-      uid: '',
-      resourceVersion: '',
-      graceSeconds: null,
-      propagation: 'Background' as const,
-      dryRun: false,
-      user: self,
-      admission: noAdmission,
-      warn: () => {},
-    };
-    await deleteObject(kind, request, dependencies).catch((error: unknown) => {
-      if (!(error instanceof ApiError) || error.reason !== 'NotFound') throw error;
-    });
-  }
-}
+const ownDeletion = {
+  uid: '',
+  resourceVersion: '',
+  graceSeconds: null,
+  propagation: 'Background',
+  dryRun: false,
+  user: { name: 'system:apiserver', uid: '', groups: ['system:masters'], extra: {} },
+  admission: noAdmission,
+  warn: () => {},
+} as const;
 
 const definitions = { group: 'apiextensions.k8s.io', version: 'v1', resource: 'customresourcedefinitions' };
 
@@ -159,10 +130,7 @@ async function change(
   const kind = kinds.served(resource);
   await kind.objects.change(metadata?.name ?? '', (current) => {
     const next = kind.normalize(make(asDefinition(current)) as unknown as ApiObject);
-    const { deletionTimestamp, finalizers = [] } = next.metadata as {
-      deletionTimestamp?: string;
-      finalizers?: string[];
-    };
+    const { deletionTimestamp, finalizers = [] } = next.metadata;
     const isOver = (deletionTimestamp ?? null) !== null && finalizers.length === 0;
     return isOver ? { kind: 'delete' } : { kind: 'store', object: next };
   });

@@ -3,51 +3,24 @@
  * all other groups. (k8s.io/api/apidiscovery/v2; v2beta1 differs only in its name) Pure.
  */
 import { createHash } from 'node:crypto';
+import type {
+  APIGroupDiscoveryList,
+  APIResourceDiscovery,
+  APISubresourceDiscovery,
+} from '../../api/schemas/generated/types/api-apidiscovery-v2.ts';
 import type { GroupVersionKind } from '../../api/schemas/registry.ts';
 import type { GroupVersion, Resource, Subresource } from '../resources/resource.ts';
-
-export interface AggregatedDiscovery {
-  readonly kind: 'APIGroupDiscoveryList';
-  readonly apiVersion: string;
-  readonly metadata: Readonly<Record<string, never>>;
-  readonly items: readonly GroupDiscovery[];
-}
-
-interface GroupDiscovery {
-  readonly metadata: { readonly name?: string };
-  readonly versions: readonly {
-    readonly version: string;
-    readonly resources: readonly ResourceDiscovery[];
-    readonly freshness: 'Current';
-  }[];
-}
-
-interface ResourceDiscovery {
-  readonly resource: string;
-  readonly responseKind: GroupVersionKind;
-  readonly scope: 'Namespaced' | 'Cluster';
-  readonly singularResource: string;
-  readonly verbs: readonly string[];
-  readonly shortNames?: readonly string[];
-  readonly categories?: readonly string[];
-  readonly subresources?: readonly SubresourceDiscovery[];
-}
-
-interface SubresourceDiscovery {
-  readonly subresource: string;
-  readonly responseKind: GroupVersionKind;
-  readonly verbs: readonly string[];
-}
 
 /** @param groupVersions in order of priority; the versions of a group must be adjacent */
 export function aggregatedDiscovery(
   groupVersions: readonly GroupVersion[],
   version: 'v2' | 'v2beta1',
-): AggregatedDiscovery {
+): APIGroupDiscoveryList {
   const groups = [...new Set(groupVersions.map(({ group }) => group))];
   return {
     kind: 'APIGroupDiscoveryList',
-    apiVersion: `apidiscovery.k8s.io/${version}`,
+    // Types are generated only for v2.
+    apiVersion: `apidiscovery.k8s.io/${version as 'v2'}`,
     metadata: {},
     items: groups.map((group) => ({
       metadata: group === '' ? {} : { name: group },
@@ -67,7 +40,7 @@ export function etagOf(bytes: Uint8Array | string): string {
   return `"${createHash('sha512').update(bytes).digest('hex').toUpperCase()}"`;
 }
 
-function describeResource(resource: Resource): ResourceDiscovery {
+function describeResource(resource: Resource): APIResourceDiscovery {
   return {
     resource: resource.resource,
     responseKind: ownKind(resource, resource.kind),
@@ -82,7 +55,10 @@ function describeResource(resource: Resource): ResourceDiscovery {
   };
 }
 
-function describeSubresource(resource: Resource, { name, kind, verbs }: Subresource): SubresourceDiscovery {
+function describeSubresource(
+  resource: Resource,
+  { name, kind, verbs }: Subresource,
+): APISubresourceDiscovery {
   const isOwn = kind === null || (kind.group === resource.group && kind.version === resource.version);
   return {
     subresource: name,

@@ -4,66 +4,21 @@
  */
 import { createHash } from 'node:crypto';
 import { apiVersionOf } from '../../api/api-version.ts';
+import type {
+  APIGroup,
+  APIGroupList,
+  APIResource,
+  APIResourceList,
+  APIVersions,
+} from '../../api/schemas/generated/types/meta-v1.ts';
 import type { GroupVersionKind } from '../../api/schemas/registry.ts';
 import type { GroupVersion, Resource, Subresource } from '../resources/resource.ts';
-
-export interface ApiVersions {
-  readonly kind: 'APIVersions';
-  readonly versions: readonly string[];
-  readonly serverAddressByClientCIDRs: readonly {
-    readonly clientCIDR: string;
-    readonly serverAddress: string;
-  }[];
-}
-
-interface VersionName {
-  readonly groupVersion: string;
-  readonly version: string;
-}
-
-interface GroupVersions {
-  readonly name: string;
-  readonly versions: readonly VersionName[];
-  readonly preferredVersion: VersionName;
-}
-
-export interface ApiGroup extends GroupVersions {
-  readonly kind: 'APIGroup';
-  readonly apiVersion: 'v1';
-}
-
-export interface ApiGroupList {
-  readonly kind: 'APIGroupList';
-  readonly apiVersion: 'v1';
-  readonly groups: readonly GroupVersions[];
-}
-
-export interface ApiResource {
-  /** `pods` or `pods/status`. */
-  readonly name: string;
-  readonly singularName: string;
-  readonly namespaced: boolean;
-  readonly group?: string;
-  readonly version?: string;
-  readonly kind: string;
-  readonly verbs: readonly string[];
-  readonly shortNames?: readonly string[];
-  readonly categories?: readonly string[];
-  readonly storageVersionHash?: string;
-}
-
-export interface ApiResourceList {
-  readonly kind: 'APIResourceList';
-  readonly apiVersion?: 'v1';
-  readonly groupVersion: string;
-  readonly resources: readonly ApiResource[];
-}
 
 /**
  * The document at `/api`.
  * @param serverAddress host and port at which clients reach this server
  */
-export function apiVersions(groupVersions: readonly GroupVersion[], serverAddress: string): ApiVersions {
+export function apiVersions(groupVersions: readonly GroupVersion[], serverAddress: string): APIVersions {
   return {
     kind: 'APIVersions',
     versions: groupVersions.filter(({ group }) => group === '').map(({ version }) => version),
@@ -72,7 +27,7 @@ export function apiVersions(groupVersions: readonly GroupVersion[], serverAddres
 }
 
 /** The document at `/apis`. */
-export function apiGroupList(groupVersions: readonly GroupVersion[]): ApiGroupList {
+export function apiGroupList(groupVersions: readonly GroupVersion[]): APIGroupList {
   const groups = new Set(groupVersions.map(({ group }) => group));
   groups.delete('');
   return {
@@ -83,7 +38,7 @@ export function apiGroupList(groupVersions: readonly GroupVersion[]): ApiGroupLi
 }
 
 /** The document at `/apis/GROUP`; null for the core group, and if there is no such group. */
-export function apiGroup(groupVersions: readonly GroupVersion[], group: string): ApiGroup | null {
+export function apiGroup(groupVersions: readonly GroupVersion[], group: string): APIGroup | null {
   const found = group === '' ? null : versionsOf(groupVersions, group);
   return found === null ? null : { kind: 'APIGroup', apiVersion: 'v1', ...found };
 }
@@ -92,7 +47,7 @@ export function apiGroup(groupVersions: readonly GroupVersion[], group: string):
  * The document at `/api/v1` or `/apis/GROUP/VERSION`. As in kube-apiserver, the one at `/api/v1` has no
  * `apiVersion`.
  */
-export function apiResourceList(groupVersion: GroupVersion): ApiResourceList {
+export function apiResourceList(groupVersion: GroupVersion): APIResourceList {
   return {
     kind: 'APIResourceList',
     ...(groupVersion.group === '' ? {} : { apiVersion: 'v1' as const }),
@@ -113,7 +68,7 @@ export function storageVersionHash({ group, version, kind }: GroupVersionKind): 
   return digest.subarray(0, 8).toString('base64');
 }
 
-function versionsOf(groupVersions: readonly GroupVersion[], group: string): GroupVersions | null {
+function versionsOf(groupVersions: readonly GroupVersion[], group: string): APIGroup | null {
   const versions = groupVersions
     .filter((item) => item.group === group)
     .map((item) => ({ groupVersion: apiVersionOf(item), version: item.version }));
@@ -121,7 +76,7 @@ function versionsOf(groupVersions: readonly GroupVersion[], group: string): Grou
   return preferredVersion === undefined ? null : { name: group, versions, preferredVersion };
 }
 
-function describeResource(resource: Resource): ApiResource {
+function describeResource(resource: Resource): APIResource {
   const { shortNames, categories, storage } = resource;
   return {
     name: resource.resource,
@@ -135,7 +90,7 @@ function describeResource(resource: Resource): ApiResource {
   };
 }
 
-function describeSubresource(resource: Resource, { name, kind, verbs }: Subresource): ApiResource {
+function describeSubresource(resource: Resource, { name, kind, verbs }: Subresource): APIResource {
   const isForeign = kind !== null && (kind.group !== resource.group || kind.version !== resource.version);
   return {
     name: `${resource.resource}/${name}`,

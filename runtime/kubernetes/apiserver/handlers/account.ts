@@ -67,7 +67,7 @@ export function withoutNewTimes(next: ApiObject, old: ApiObject): ApiObject {
   if (before.length !== after.length || isSameJson(after, before)) return next;
   if (!isSameJson(after.map(withoutTime), before.map(withoutTime))) return next;
   const kept = { ...next, metadata: { ...next.metadata, managedFields: old.metadata.managedFields } };
-  return isSameJson(kept as JsonObject, old as JsonObject) ? kept : next;
+  return isSameJson(kept, old) ? kept : next;
 }
 
 function entriesOf({ metadata: { managedFields } }: ApiObject): JsonValue[] {

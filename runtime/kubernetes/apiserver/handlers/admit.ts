@@ -11,6 +11,7 @@ import { ApiError } from '../../api/status.ts';
 import type { Resource } from '../resources/resource.ts';
 import type { AdmissionRequest } from './admission.ts';
 import { placed } from './check-body.ts';
+import { schemaOf } from './served-kind.ts';
 import type { SpecialRequest } from './special.ts';
 import { readWriteOptions } from './write-options.ts';
 
@@ -98,8 +99,7 @@ function optionsOf(asked: SpecialRequest): ApiObject {
   const { info, query } = asked.request;
   const { kind } = resourceOf(asked).subresources.find(({ name }) => name === info.subresource) ?? {};
   if (kind === undefined || kind === null) throw new Error(`${info.subresource} has no options`);
-  const type = asked.service.registry.kind(kind);
-  if (type === null) throw new Error(`there is no schema of ${kind.kind}`);
+  const type = schemaOf(asked.service.registry, kind);
   const given = type.fields
     .filter(({ json }) => query.has(json))
     .map((field) => [field.json, readField(field, query.getAll(field.json))] as const);

@@ -4,6 +4,7 @@
  */
 
 import { stringify as stringifyYaml } from 'yaml';
+import { oncePerObject } from '../../../base/once-per-object.ts';
 import { joinItems } from '../../api/objects/join-items.ts';
 import { countItems } from '../../api/objects/nesting.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
@@ -103,13 +104,7 @@ function withoutKind({ kind: _, apiVersion: __, ...item }: ApiObject): object {
   return item;
 }
 
-const heads = new WeakMap<ServedKind, ObjectHead>();
-
-function headOf(kind: ServedKind): ObjectHead {
-  const ready = heads.get(kind) ?? objectHead(kind.resource.kind, kind.apiVersion);
-  heads.set(kind, ready);
-  return ready;
-}
+const headOf = oncePerObject((kind: ServedKind) => objectHead(kind.resource.kind, kind.apiVersion));
 
 function jsonOf(head: ObjectHead, object: StoredObject, inTypedList: boolean): Pieces {
   const pieces = servedPieces(object.bytes, head, object.revision, { inTypedList });

@@ -1,13 +1,14 @@
 /** Reads `metav1.DeleteOptions` from a request. */
 
 import { isObject, type JsonObject } from '../../api/schemas/protobuf/json-value.ts';
-import type { ApiType, Registry } from '../../api/schemas/registry.ts';
+import type { Registry } from '../../api/schemas/registry.ts';
 import { ApiError, invalid } from '../../api/status.ts';
 import { warningsOfFields } from '../differences/field-warnings.ts';
 import { readFlag } from '../request/flags.ts';
 import type { ApiRequest } from './api-request.ts';
 import type { DeleteRequest } from './delete.ts';
 import { decodeBody, readEncoding, readText } from './read-body.ts';
+import { schemaOf } from './served-kind.ts';
 import { checkDryRun } from './write-options.ts';
 
 /**
@@ -33,16 +34,10 @@ function readSent(registry: Registry, body: Uint8Array, contentType: string | un
   const encoding = readEncoding(contentType, true);
   const sent =
     encoding === 'protobuf'
-      ? decodeBody(registry, body, optionsType(registry))
+      ? decodeBody(registry, body, schemaOf(registry, { group: '', version: 'v1', kind: 'DeleteOptions' }))
       : readText(body, encoding).value;
   if (isObject(sent) && (sent.kind ?? 'DeleteOptions') === 'DeleteOptions') return sent;
   throw new ApiError('BadRequest', 'decoded object cannot be converted to DeleteOptions');
-}
-
-function optionsType(registry: Registry): ApiType {
-  const type = registry.kind({ group: '', version: 'v1', kind: 'DeleteOptions' });
-  if (type === null) throw new Error('there is no schema of DeleteOptions');
-  return type;
 }
 
 /**

@@ -3,8 +3,8 @@
  * (k8s.io/apiserver/pkg/registry/rest/delete.go)
  */
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { conflict, notFound } from '../../api/status.ts';
-import type { Decision, Outcome } from '../storage/object-store.ts';
+import { ApiError, conflict, notFound } from '../../api/status.ts';
+import type { Decision, Outcome, StoredObject } from '../storage/object-store.ts';
 import type { RequestOptions, WriteDependencies } from './dependencies.ts';
 import { normalized, type ServedKind, storageKeyOf } from './served-kind.ts';
 import { finalizersOf } from './server-fields.ts';
@@ -47,6 +47,22 @@ export async function deleteObject(
     : await kind.objects.change(place, decide);
   if (outcome === null) throw notFound(kind.resource, request.name);
   return { isGone: outcome.kind === 'deleted', object: outcome.object };
+}
+
+/** Deletes the listed objects one after the other. Skips those that another request has deleted already. */
+export async function deleteListed(
+  kind: ServedKind,
+  items: readonly StoredObject[],
+  options: Omit<DeleteRequest, 'namespace' | 'name'>,
+  dependencies: WriteDependencies,
+): Promise<void> {
+  for (const { place } of items) {
+    const at = place.lastIndexOf('/');
+    const target = { namespace: place.slice(0, Math.max(0, at)), name: place.slice(at + 1) };
+    await deleteObject(kind, { ...options, ...target }, dependencies).catch((error: unknown) => {
+      if (!(error instanceof ApiError) || error.reason !== 'NotFound') throw error;
+    });
+  }
 }
 
 function admissionOf({ resource }: ServedKind, request: DeleteRequest, old: ApiObject) {

@@ -165,7 +165,9 @@ async function applyObject(
   checkBody(kind, applied, request);
   checkWeight(kind, applied);
   const merge = (live: ApiObject | null): ApiObject => {
-    const merged = mergeApplied(kind, request, live, applied, dependencies);
+    const { fieldManager: manager, subresource, force, name } = request;
+    const named = live === null ? { ...applied, metadata: { ...applied.metadata, name } } : applied;
+    const merged = accountApply(kind, live, named, { manager, subresource, time: dependencies.now(), force });
     checkRepeated(request);
     return merged;
   };
@@ -178,13 +180,10 @@ async function applyObject(
     }
     await request.authorizeCreate();
     try {
-      const named = { ...applied, metadata: { ...applied.metadata, name: request.name } };
-      const made = mergeApplied(kind, request, null, named, dependencies);
-      checkRepeated(request);
       const stored = await createObject(
         kind,
         request.namespace,
-        made,
+        merge(null),
         { ...request, nameInPath: request.name, isAccounted: true },
         dependencies,
       );
@@ -202,17 +201,6 @@ function checkRepeated({ repeated, validation, warn }: PatchRequest): void {
   const why = `error converting YAML to JSON: ${repeated}`;
   if (validation === 'Strict') throw new ApiError('BadRequest', `error strict decoding YAML: ${why}`);
   warn(inOneLine(why));
-}
-
-function mergeApplied(
-  kind: ServedKind,
-  { fieldManager, subresource, force }: PatchRequest,
-  live: ApiObject | null,
-  applied: ApiObject,
-  dependencies: WriteDependencies,
-): ApiObject {
-  const accounting = { manager: fieldManager, subresource, time: dependencies.now(), force };
-  return accountApply(kind, live, applied, accounting);
 }
 
 function isReason(error: unknown, reason: ApiError['reason']): boolean {

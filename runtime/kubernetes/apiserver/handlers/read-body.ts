@@ -1,5 +1,6 @@
 /** Decodes the body of a request from any encoding, and validates its fields. */
 
+import { orNull } from '../../../base/or-null.ts';
 import { duplicateFields } from '../../api/objects/duplicate-fields.ts';
 import { countItems, isNestedDeeper, maxNestingDepth } from '../../api/objects/nesting.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
@@ -73,18 +74,10 @@ export function readText(bytes: Uint8Array, encoding: 'json' | 'yaml'): BodyText
   const text = decodeUtf8(bytes);
   if (encoding === 'json') return readJson(text, bytes);
   // Bodies declared as YAML are mostly JSON, which is valid YAML and is parsed much faster.
-  const json = readJsonInYaml(text, bytes);
+  const json = orNull(() => readJson(text, bytes));
   if (json === null) return readTextOfYaml(text);
   if (json.duplicates.length === 0) return json;
   return { ...json, duplicates: [], repeated: readTextOfYaml(text).repeated };
-}
-
-function readJsonInYaml(text: string, bytes: Uint8Array): BodyText | null {
-  try {
-    return readJson(text, bytes);
-  } catch {
-    return null;
-  }
 }
 
 /** @throws ApiError (400) */

@@ -5,14 +5,20 @@
 
 import { type ApiObject, decodeFromStore } from '../../api/objects/object-bytes.ts';
 import type { JsonObject } from '../../api/schemas/protobuf/json-value.ts';
-import { notFound } from '../../api/status.ts';
 import type { Admission, AdmissionRequest } from './admission.ts';
 import { placed } from './check-body.ts';
 import { patchedBy, patchKindOf } from './patch.ts';
 import { readText } from './read-body.ts';
 import type { ApiAnswer } from './serve.ts';
-import { type ScaleView, type ServedKind, storageKeyOf } from './served-kind.ts';
-import { answerWith, kindOf, readObjectOf, type SpecialHandler, type SpecialRequest } from './special.ts';
+import { type ScaleView, schemaOf } from './served-kind.ts';
+import {
+  answerWith,
+  kindOf,
+  readNamed,
+  readObjectOf,
+  type SpecialHandler,
+  type SpecialRequest,
+} from './special.ts';
 import { updateObject } from './update.ts';
 import { readWriteOptions } from './write-options.ts';
 
@@ -25,7 +31,7 @@ export function scaleHandler(view: ScaleView): SpecialHandler {
 async function serveScale(view: ScaleView, asked: SpecialRequest): Promise<ApiAnswer> {
   const kind = kindOf(asked);
   const { info } = asked.request;
-  if (info.verb === 'get') return answerWith(asked, view.read(await read(kind, asked)));
+  if (info.verb === 'get') return answerWith(asked, view.read(await readNamed(kind, asked)));
   const { change, warnings } = info.verb === 'patch' ? readPatch(asked) : readScale(asked);
   const options = readWriteOptions(asked.request.query, asked.request.userAgent, 'UpdateOptions', null);
   const { user, admission } = asked.request;
@@ -81,16 +87,9 @@ function readScale(asked: SpecialRequest): ScaleChange {
 function readPatch({ request, service }: SpecialRequest): ScaleChange {
   const patchKind = patchKindOf(request.contentType ?? '');
   const { value } = readText(request.body, patchKind === 'apply' ? 'yaml' : 'json');
-  const type = service.registry.kind(scaleKind);
-  if (type === null) throw new Error('there is no schema of Scale');
+  const type = schemaOf(service.registry, scaleKind);
   return {
     change: (scale) => patchedBy(type, patchKind, value, scale) as unknown as ApiObject,
     warnings: [],
   };
-}
-
-async function read(kind: ServedKind, { request: { info } }: SpecialRequest): Promise<ApiObject> {
-  const stored = await kind.objects.get(storageKeyOf(kind, info.namespace, info.name));
-  if (stored === null) throw notFound(kind.resource, info.name);
-  return decodeFromStore(stored.bytes, stored.revision);
 }

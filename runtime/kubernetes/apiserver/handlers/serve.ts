@@ -11,7 +11,7 @@ import { answerList, answerObject, type Pieces } from './answer.ts';
 import { type ApiRequest, answerOptionsOf, belowOf, formOf, type Service } from './api-request.ts';
 import { checkBody } from './check-body.ts';
 import { createObject } from './create.ts';
-import { deleteObject } from './delete.ts';
+import { deleteListed, deleteObject } from './delete.ts';
 import { readDeleteOptions } from './delete-options.ts';
 import { patchKindOf, patchObject } from './patch.ts';
 import { readBody, readEncoding, readFieldValidation, readText } from './read-body.ts';
@@ -200,16 +200,7 @@ async function removeAll(service: Service, kind: ServedKind, request: Served): P
   const query = new URLSearchParams([...request.query].filter(([name]) => name !== 'resourceVersion'));
   const options = readDeleteOptions(service.registry, { ...request, query });
   const found = await findListed(kind, request);
-  for (const { place } of found.items) {
-    const at = place.lastIndexOf('/');
-    const target = { namespace: place.slice(0, Math.max(0, at)), name: place.slice(at + 1) };
-    await deleteObject(kind, { ...callerOf(request), ...options, ...target }, service.dependencies).catch(
-      (error: unknown) => {
-        // Ignore the error if another request has deleted the object already.
-        if (!(error instanceof ApiError) || error.reason !== 'NotFound') throw error;
-      },
-    );
-  }
+  await deleteListed(kind, found.items, { ...callerOf(request), ...options }, service.dependencies);
   const pieces = answerList(kind, found, answerOptionsOf(service, request, form));
   return { code: 200, mediaType: form.mediaType, pieces };
 }
@@ -246,7 +237,7 @@ function targetOf({ info: { namespace, name, subresource } }: ApiRequest) {
   return { namespace, name, subresource };
 }
 
-function methodNotAllowed({ verb }: ResourceRequest): ApiError {
+export function methodNotAllowed({ verb }: ResourceRequest): ApiError {
   return new ApiError(
     'MethodNotAllowed',
     `the server does not allow this method on the requested resource: ${verb}`,

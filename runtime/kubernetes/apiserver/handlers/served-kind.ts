@@ -10,7 +10,7 @@ import type { ApiType, GroupVersionKind, Registry } from '../../api/schemas/regi
 import { unknownFields } from '../../api/schemas/unknown-fields.ts';
 import { ApiError, type FieldError } from '../../api/status.ts';
 import type { UserInfo } from '../../api/user.ts';
-import type { FieldRules } from '../fields/known-fields.ts';
+import type { FieldRules } from '../fields/select-fields.ts';
 import { fieldRulesOf } from '../fields/select-fields.ts';
 import type { ManagedKind } from '../managed-fields/managed-fields.ts';
 import { shapeOf } from '../managed-fields/shape.ts';
@@ -25,7 +25,7 @@ import { printerOf } from '../tables/printers.ts';
  * normalized objects (see `ServedKind.normalize`). A write first fills in defaults, then prepares the object,
  * then checks it. (k8s.io/apiserver/pkg/registry/rest: create.go, update.go)
  */
-export interface Strategy {
+export interface Strategy<T = ApiObject> {
   readonly name: NameRule;
   /**
    * Whether `metadata.generation` rises when the desired state changes, and when the object is marked as
@@ -57,57 +57,57 @@ export interface Strategy {
   /** Objects expire this many seconds after their last change, or up to a minute later. Default: never. */
   readonly livesSeconds?: number;
   /** Fills in the API's defaults for fields that the client left out. Called for every write. */
-  readonly setDefaults?: (object: ApiObject) => ApiObject;
+  readonly setDefaults?: (object: T) => T;
   /**
    * Adds constant fields that clients see, but that the protobuf schema lacks. They are never stored.
    */
-  readonly addConstants?: (object: ApiObject) => ApiObject;
+  readonly addConstants?: (object: T) => T;
   /**
    * Sets the fields of a new object that the server decides, such as its first status.
    * @param sent the object as the client sent it, without defaults
    */
-  readonly prepareCreate?: (object: ApiObject, sent: ApiObject) => ApiObject;
+  readonly prepareCreate?: (object: T, sent: T) => T;
   /** Changes an updated object: for example, restores the fields that an update cannot change. */
-  readonly prepareUpdate?: (next: ApiObject, old: ApiObject) => ApiObject;
-  readonly prepareStatusUpdate?: (next: ApiObject, old: ApiObject) => ApiObject;
+  readonly prepareUpdate?: (next: T, old: T) => T;
+  readonly prepareStatusUpdate?: (next: T, old: T) => T;
   /**
    * Sets the fields that depend on the writer or the time.
    * @param old null if the object is being created
    */
-  readonly stamp?: (next: ApiObject, old: ApiObject | null, writer: Writer) => ApiObject;
+  readonly stamp?: (next: T, old: T | null, writer: Writer) => T;
   /**
    * Allocates unique values for the fields that were left out.
    * @param random from 0 to 1
    * @param free claims that an earlier attempt chose and that are still unused. They are tried first.
    */
-  readonly allocate?: (object: ApiObject, random: () => number, free: ReadonlySet<string>) => ApiObject;
+  readonly allocate?: (object: T, random: () => number, free: ReadonlySet<string>) => T;
   /**
    * The claims of an object: values that no other object may have at the same time. The store refuses a write
    * whose claims are taken. `allocate` then chooses other values, unless the client explicitly asked for a
    * taken value.
    */
-  readonly claimsOf?: (object: ApiObject) => readonly string[];
+  readonly claimsOf?: (object: T) => readonly string[];
   /** The error to return if another object already holds a claim that the client asked for. */
-  readonly claimError?: (object: ApiObject, claim: string) => FieldError;
+  readonly claimError?: (object: T, claim: string) => FieldError;
   /** Called for new and updated objects, but not for writes to `status` or to one of the `parts`. */
-  readonly check?: (object: ApiObject) => readonly FieldError[];
+  readonly check?: (object: T) => readonly FieldError[];
   /** Further checks for new objects. */
-  readonly checkCreate?: (object: ApiObject) => readonly FieldError[];
+  readonly checkCreate?: (object: T) => readonly FieldError[];
   /** Further checks for updates, for example of immutable fields. */
-  readonly checkUpdate?: (next: ApiObject, old: ApiObject) => readonly FieldError[];
-  readonly checkStatusUpdate?: (next: ApiObject, old: ApiObject) => readonly FieldError[];
+  readonly checkUpdate?: (next: T, old: T) => readonly FieldError[];
+  readonly checkStatusUpdate?: (next: T, old: T) => readonly FieldError[];
   /**
    * The grace period of a deletion in seconds; 0 for none.
    * @param wished the grace period that the client asked for; null if it named none
    */
-  readonly graceSeconds?: (object: ApiObject, wished: number | null) => number;
+  readonly graceSeconds?: (object: T, wished: number | null) => number;
   /** Changes further fields when a deletion marks the object instead of removing it. */
-  readonly markDeleted?: (object: ApiObject) => ApiObject;
+  readonly markDeleted?: (object: T) => T;
   /**
    * Whether a deleted object must stay for now, even if it has neither `metadata.finalizers` nor a grace
    * period.
    */
-  readonly isHeld?: (object: ApiObject) => boolean;
+  readonly isHeld?: (object: T) => boolean;
   /**
    * The parts that have subresources of their own, such as `approval`. `status` and `scale` are not listed,
    * because they work in the same way for all kinds.
@@ -122,7 +122,7 @@ export interface Strategy {
    * Texts for the `Warning` headers.
    * @param old null if the object is being created
    */
-  readonly warn?: (object: ApiObject, old: ApiObject | null) => readonly string[];
+  readonly warn?: (object: T, old: T | null) => readonly string[];
 }
 
 export interface Writer {
@@ -160,7 +160,7 @@ export interface ServedKind {
   readonly fieldRules: FieldRules;
   /**
    * Reads and writes the number of replicas of a custom resource. Null if its definition has no `scale`. Also
-   * null for built-in kinds, whose `scale` is served by `runtime/kubernetes/apiserver/subresources/scale.ts`.
+   * null for built-in kinds, whose `scale` is served by `runtime/kubernetes/apiserver/subresources/all.ts`.
    */
   readonly scale: ScaleView | null;
   /** The warning that every answer carries if the version is deprecated. */
@@ -295,4 +295,11 @@ export function normalized(
  */
 export function storageKeyOf({ resource }: ServedKind, namespace: string, name: string): string {
   return resource.namespaced ? `${namespace}/${name}` : name;
+}
+
+/** Throws `Error` if the kind has no schema, which is a fault of this program. */
+export function schemaOf(registry: Registry, kind: GroupVersionKind): ApiType {
+  const type = registry.kind(kind);
+  if (type === null) throw new Error(`there is no schema of ${kind.kind}`);
+  return type;
 }

@@ -5,15 +5,17 @@
 
 import { apiVersionOf } from '../../api/api-version.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { decodeFromStore } from '../../api/objects/object-bytes.ts';
 import type { GroupVersionKind } from '../../api/schemas/registry.ts';
 import { unknownFields } from '../../api/schemas/unknown-fields.ts';
-import { ApiError } from '../../api/status.ts';
+import { ApiError, notFound } from '../../api/status.ts';
 import { writeAnswer } from './answer.ts';
 import { type ApiRequest, formOf, type Service } from './api-request.ts';
 import type { Kinds, ResourceName } from './kinds.ts';
 import { readBody, readEncoding, readFieldValidation } from './read-body.ts';
 import type { ApiAnswer } from './serve.ts';
 import type { ServedKind } from './served-kind.ts';
+import { schemaOf, storageKeyOf } from './served-kind.ts';
 
 export interface SpecialRequest {
   readonly service: Service;
@@ -42,6 +44,16 @@ export function kindOf({ kinds, request: { info } }: SpecialRequest, name: Resou
 }
 
 /**
+ * Reads the object that the path of the request names.
+ * @throws ApiError (404)
+ */
+export async function readNamed(kind: ServedKind, { request: { info } }: SpecialRequest): Promise<ApiObject> {
+  const stored = await kind.objects.get(storageKeyOf(kind, info.namespace, info.name));
+  if (stored === null) throw notFound(kind.resource, info.name);
+  return decodeFromStore(stored.bytes, stored.revision);
+}
+
+/**
  * The answer when a request has succeeded and there is no object to return. As in kube-apiserver, it has
  * neither a reason nor a message.
  */
@@ -61,8 +73,7 @@ export function readObjectOf(
   { service: { registry }, request }: SpecialRequest,
   kind: GroupVersionKind,
 ): { readonly object: ApiObject; readonly warnings: readonly string[] } {
-  const type = registry.kind(kind);
-  if (type === null) throw new Error(`there is no schema of ${kind.kind}`);
+  const type = schemaOf(registry, kind);
   const encoding = readEncoding(request.contentType, true);
   const validation = readFieldValidation(request.query.get('fieldValidation') ?? '');
   const apiVersion = apiVersionOf(kind);

@@ -9,6 +9,7 @@ import type { ApiObject, ObjectMetadata } from '../../api/objects/object-bytes.t
 import { isSameJson, type JsonObject, type JsonValue } from '../../api/schemas/protobuf/json-value.ts';
 import { ApiError, conflict, type FieldError, invalid, notFound, outdated } from '../../api/status.ts';
 import { warningsOfWrite } from '../differences/field-warnings.ts';
+import { invalidValue } from '../kinds/field-errors.ts';
 import type { Decision, StoredObject } from '../storage/object-store.ts';
 import { accountUpdate, withoutNewTimes } from './account.ts';
 import { allocated, type FreeClaims, withAllocation } from './allocate.ts';
@@ -159,9 +160,9 @@ function checkPreconditions(kind: ServedKind, name: string, sent: ApiObject, cur
   }
   const isUnconditional = resourceVersion === '' || resourceVersion === '0';
   if (isUnconditional && kind.strategy.needsVersion) {
-    const message = 'Invalid value: 0: must be specified for an update';
-    const field = 'metadata.resourceVersion';
-    throw invalid(kind.resource, name, [{ reason: 'FieldValueInvalid', field, message }]);
+    throw invalid(kind.resource, name, [
+      invalidValue('metadata.resourceVersion', 0, 'must be specified for an update'),
+    ]);
   }
   if (!isUnconditional && resourceVersion !== current.metadata.resourceVersion) {
     throw outdated(kind.resource, name);

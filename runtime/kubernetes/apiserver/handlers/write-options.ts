@@ -4,6 +4,8 @@
  */
 
 import { type FieldError, invalid } from '../../api/status.ts';
+import { forbiddenField, invalidValue, required, tooLong } from '../kinds/field-errors.ts';
+import { when } from '../kinds/meta/field-checks.ts';
 import { readFlag } from '../request/flags.ts';
 import type { WriteOptions } from './dependencies.ts';
 import type { PatchKind } from './patch.ts';
@@ -31,15 +33,10 @@ export function readWriteOptions(
   const errors = [
     ...checkDryRun(query.getAll('dryRun')),
     ...checkManager(manager, patchKind === 'apply'),
-    ...(force !== null && patchKind !== null && patchKind !== 'apply'
-      ? [
-          {
-            reason: 'FieldValueForbidden',
-            field: 'force',
-            message: 'Forbidden: may not be specified for non-apply patch',
-          } as const,
-        ]
-      : []),
+    ...when(
+      force !== null && patchKind !== null && patchKind !== 'apply',
+      forbiddenField('force', 'may not be specified for non-apply patch'),
+    ),
   ];
   if (errors.length > 0) throw invalid({ group: 'meta.k8s.io', kind: optionsKind }, '', errors);
   return {
@@ -68,18 +65,12 @@ export function checkDryRun(values: readonly string[]): FieldError[] {
 
 function checkManager(manager: string, isRequired: boolean): FieldError[] {
   const field = 'fieldManager';
-  if (manager === '' && isRequired) {
-    return [{ reason: 'FieldValueRequired', field, message: 'Required value: is required for apply patch' }];
-  }
-  if (manager.length > maxManagerLength) {
-    const message = `Too long: may not be more than ${maxManagerLength} bytes`;
-    return [{ reason: 'FieldValueTooLong', field, message }];
-  }
-  if (/\p{C}/u.test(manager)) {
-    const message = `Invalid value: ${JSON.stringify(manager)}: should only contain printable characters`;
-    return [{ reason: 'FieldValueInvalid', field, message }];
-  }
-  return [];
+  if (manager === '' && isRequired) return [required(field, 'is required for apply patch')];
+  if (manager.length > maxManagerLength) return [tooLong(field, maxManagerLength)];
+  return when(
+    /\p{C}/u.test(manager),
+    invalidValue(field, manager, 'should only contain printable characters'),
+  );
 }
 
 /** The name of the program, for example `kubectl` for `kubectl/v1.36 …`. */

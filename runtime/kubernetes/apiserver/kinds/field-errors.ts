@@ -30,12 +30,18 @@ export function invalidShown(field: string, shown: string, why: string): FieldEr
 
 /** @param known the supported values, in the order in which the message lists them */
 export function notSupported(field: string, value: unknown, known: readonly string[]): FieldError {
+  return notSupportedGo(field, show(value), known);
+}
+
+/** The error for an invalid value that the message does not show. */
+export function invalidAsWhole(field: string, why: string): FieldError {
+  return { reason: 'FieldValueInvalid', field, message: `Invalid value: ${why}` };
+}
+
+export function notSupportedGo(field: string, shown: string, known: readonly string[]): FieldError {
   const list = known.map((word) => JSON.stringify(word)).join(', ');
-  return {
-    reason: 'FieldValueNotSupported',
-    field,
-    message: `Unsupported value: ${show(value)}: supported values: ${list}`,
-  };
+  const message = `Unsupported value: ${shown}: supported values: ${list}`;
+  return { reason: 'FieldValueNotSupported', field, message };
 }
 
 export function duplicate(field: string, value: unknown): FieldError {

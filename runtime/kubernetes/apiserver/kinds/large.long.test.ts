@@ -1,6 +1,6 @@
 /** Tests that objects of the largest possible size are checked quickly. */
 import t from 'tap';
-import { otherStrategies } from './others.ts';
+import { strategies } from './strategies.ts';
 import { created, normalize, patched, withDefaults } from './testing/strategy-steps.ts';
 import { deployment, job } from './testing/workloads.ts';
 
@@ -92,7 +92,7 @@ const cases: readonly (readonly [resource: string, large: object])[] = [
 
 for (const [resource, large] of cases) {
   t.test(`${resource}: a large object is checked quickly, and its errors have a limited size`, async (t) => {
-    const strategy = otherStrategies[resource]!;
+    const strategy = strategies[resource]!;
     const started = Date.now();
     const old = normalize({
       ...created(strategy, large),

@@ -7,20 +7,21 @@ import { arbitraryObject } from '../../api/schemas/testing/arbitrary-object.ts';
 import type { Strategy } from '../handlers/served-kind.ts';
 import { builtInGroupVersions } from '../resources/built-in.ts';
 import type { Resource } from '../resources/resource.ts';
-import { otherStrategies } from './others.ts';
+import { strategies } from './strategies.ts';
 import { normalize, registry } from './testing/strategy-steps.ts';
 
 const stored = builtInGroupVersions()
   .flatMap(({ resources }) => resources)
   .filter(({ group, storage }) => storage !== null && group !== '');
 
-t.test('otherStrategies has exactly the stored resources outside the core group', async (t) => {
+t.test('strategies has exactly the stored resources outside the core group', async (t) => {
   const names = [...new Set(stored.map(({ group, resource }) => `${group}/${resource}`))].sort();
-  t.same(Object.keys(otherStrategies).sort(), names);
+  const others = Object.keys(strategies).filter((name) => !name.startsWith('/'));
+  t.same(others.sort(), names);
 });
 
 for (const resource of stored) {
-  const strategy = otherStrategies[`${resource.group}/${resource.resource}`];
+  const strategy = strategies[`${resource.group}/${resource.resource}`];
   if (strategy === undefined) continue;
   t.test(
     `${resource.group}/${resource.version} ${resource.resource}: the strategy never throws, and setDefaults changes nothing the second time`,

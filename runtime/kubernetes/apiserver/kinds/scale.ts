@@ -5,11 +5,11 @@
 
 import { checkMetadata } from '../../api/objects/metadata-rules.ts';
 import { dnsSubdomain } from '../../api/objects/name-rules.ts';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, ObjectMetadata } from '../../api/objects/object-bytes.ts';
 import { numberAt, objectAt, textEntriesAt } from '../../api/objects/read-path.ts';
+import { withoutUndefined } from '../../api/schemas/protobuf/json-value.ts';
 import { conflict, invalid } from '../../api/status.ts';
-import { invalidValue } from './field-errors.ts';
-import { when } from './meta/field-checks.ts';
+import { checkNotNegative } from './meta/field-checks.ts';
 import { formatSelector } from './meta/selection.ts';
 
 const resources: Readonly<Record<string, { readonly group: string; readonly resource: string }>> = {
@@ -20,19 +20,26 @@ const resources: Readonly<Record<string, { readonly group: string; readonly reso
 };
 
 export function scaleOf(object: ApiObject): ApiObject {
-  const { name, namespace, uid, resourceVersion, creationTimestamp } = object.metadata;
   const replicas = numberAt(object, 'spec', 'replicas');
-  const selector = selectorOf(object);
+  const spec = replicas === 0 ? {} : { replicas };
+  return makeScale(object, spec, numberAt(object, 'status', 'replicas'), selectorOf(object));
+}
+
+/** @param replicas the current number, for the status */
+export function makeScale(
+  { metadata }: ApiObject,
+  spec: object,
+  replicas: number,
+  selector: string,
+): ApiObject {
+  const { name, namespace, uid, resourceVersion, creationTimestamp } = metadata;
   const known = { name, namespace, uid, resourceVersion, creationTimestamp };
   return {
     kind: 'Scale',
     apiVersion: 'autoscaling/v1',
-    metadata: Object.fromEntries(Object.entries(known).filter(([, value]) => value !== undefined)),
-    spec: replicas === 0 ? {} : { replicas },
-    status: {
-      replicas: numberAt(object, 'status', 'replicas'),
-      ...(selector === '' ? {} : { selector }),
-    },
+    metadata: withoutUndefined(known) as ObjectMetadata,
+    spec,
+    status: { replicas, ...(selector === '' ? {} : { selector }) },
   };
 }
 
@@ -42,7 +49,7 @@ export function withScale(object: ApiObject, scale: ApiObject): ApiObject {
   const replicas = numberAt(scale, 'spec', 'replicas');
   const errors = [
     ...checkMetadata(scale.metadata, { isNamespaced: true, name: dnsSubdomain }),
-    ...when(replicas < 0, invalidValue('spec.replicas', replicas, 'must be greater than or equal to 0')),
+    ...checkNotNegative(replicas, 'spec.replicas'),
   ];
   if (errors.length > 0) throw invalid({ group: 'autoscaling', kind: 'Scale' }, name, errors);
   const { uid = '', resourceVersion } = scale.metadata;

@@ -1,4 +1,6 @@
 /** Counts authentication attempts and authorization decisions. (k8s.io/apiserver/pkg/endpoints/filters) */
+
+import { oncePerObject } from '../../../base/once-per-object.ts';
 import type { Authorizer } from '../authorization/authorizer.ts';
 import type { Access } from '../http/api-server.ts';
 import { type Metric, openCounter } from './metric-types.ts';
@@ -20,7 +22,7 @@ export function measureAccess(access: Access): {
   });
   const [success, failure, error] = ['success', 'failure', 'error'].map((result) => attempts.of(result));
   const [allowed, denied] = ['allowed', 'denied'].map((result) => decisions.of(result));
-  const counted = once(
+  const counted = oncePerObject(
     (decide: Authorizer): Authorizer =>
       (attributes) => {
         const decision = decide(attributes);
@@ -44,14 +46,5 @@ export function measureAccess(access: Access): {
       authorizer: async () => counted(await access.authorizer()),
     },
     metrics: [attempts, decisions],
-  };
-}
-
-/** Caches the result for the latest argument. */
-function once<From, To>(make: (from: From) => To): (from: From) => To {
-  let known: { readonly from: From; readonly to: To } | null = null;
-  return (from) => {
-    if (known?.from !== from) known = { from, to: make(from) };
-    return known.to;
   };
 }

@@ -4,12 +4,12 @@
  */
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { isSet, listAt, objectAt, type Reader, stringAt, stringsAt } from '../../api/objects/read-path.ts';
-import { type FieldSelector, parseFieldSelector } from '../../api/selectors/field-selector.ts';
-import { SelectorError } from '../../api/selectors/label-selector.ts';
+import type { FieldSelector } from '../../api/selectors/field-selector.ts';
 import { ApiError, type FieldError, invalid } from '../../api/status.ts';
 import type { UserInfo } from '../../api/user.ts';
 import type { Attributes } from '../authorization/attributes.ts';
 import type { Authorizer } from '../authorization/authorizer.ts';
+import { readFields } from '../request/request-info.ts';
 
 const group = 'authorization.k8s.io';
 
@@ -134,7 +134,7 @@ function wrong(field: string, value: unknown, why: string): FieldError {
  */
 function narrowedFields(asked: Reader): FieldSelector {
   const raw = stringAt(asked, 'fieldSelector', 'rawSelector');
-  if (raw !== '') return readRaw(raw);
+  if (raw !== '') return readFields(raw);
   return listAt(asked, 'fieldSelector', 'requirements').flatMap((requirement) => {
     const [value, ...others] = stringsAt(requirement, 'values');
     const operator = stringAt(requirement, 'operator');
@@ -157,13 +157,4 @@ function checkSelectors(asked: Reader, path: string): readonly FieldError[] {
     const message = `Required value: when ${path}.${field} is specified, requirements or rawSelector is required`;
     return [{ reason: 'FieldValueRequired', field: `${path}.${field}.requirements`, message }];
   });
-}
-
-function readRaw(text: string): FieldSelector {
-  try {
-    return parseFieldSelector(text);
-  } catch (error) {
-    if (!(error instanceof SelectorError)) throw error;
-    return [];
-  }
 }

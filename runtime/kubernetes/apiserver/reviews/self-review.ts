@@ -6,10 +6,10 @@
 
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { stringAt } from '../../api/objects/read-path.ts';
-import { ApiError } from '../../api/status.ts';
+import { ApiError, joinErrors } from '../../api/status.ts';
 import type { UserInfo } from '../../api/user.ts';
 import { isNode } from '../authorization/node-authorizer.ts';
-import { aggregate, rulesFor } from '../authorization/rbac.ts';
+import { rulesFor } from '../authorization/rbac.ts';
 import type { RbacReader } from '../authorization/rbac-index.ts';
 
 /** @param now RFC 3339 with whole seconds */
@@ -54,7 +54,7 @@ export function reviewRules(object: ApiObject, user: UserInfo, reader: RbacReade
       .filter(({ nonResourceURLs }) => nonResourceURLs.length > 0)
       .map(({ verbs, nonResourceURLs }) => ({ verbs, nonResourceURLs })),
     incomplete: isIncomplete,
-    ...(problems.length === 0 ? {} : { evaluationError: aggregate(problems) }),
+    ...(problems.length === 0 ? {} : { evaluationError: joinErrors(problems) }),
   };
   const { kind, apiVersion, metadata } = object;
   return { kind, apiVersion, metadata, spec: {}, status };

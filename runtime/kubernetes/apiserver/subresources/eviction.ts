@@ -16,6 +16,7 @@ import {
   answerWith,
   created,
   kindOf,
+  readNamed,
   readObjectOf,
   type SpecialHandler,
   type SpecialRequest,
@@ -42,7 +43,7 @@ export const serveEviction: SpecialHandler = async (asked) => {
   const sent = object.deleteOptions as JsonValue | undefined;
   const options = readDeleteOptionsOf(asked.request.query, isObject(sent) ? sent : {});
   const ignored = warningsOfFields('DeleteOptions', isObject(sent) ? sent : {}, 'deleteOptions.');
-  await checkThere(asked);
+  await readNamed(kindOf(asked, pods), asked);
   await admitted.validate();
   const seen = await takeFromBudget(asked, options.dryRun);
   const version = options.dryRun ? seen : await writeEvictionReason(asked, seen);
@@ -68,14 +69,6 @@ export const serveEviction: SpecialHandler = async (asked) => {
   });
 };
 
-/** @throws ApiError 404 if the pod does not exist */
-async function checkThere(asked: SpecialRequest): Promise<void> {
-  const { namespace, name } = asked.request.info;
-  const kind = kindOf(asked, pods);
-  if ((await kind.objects.get(storageKeyOf(kind, namespace, name))) === null)
-    throw notFound(kind.resource, name);
-}
-
 /**
  * Counts the eviction in the pod's budget.
  * @returns the resource version that the pod must still have when it is deleted; null if any version is
@@ -83,18 +76,16 @@ async function checkThere(asked: SpecialRequest): Promise<void> {
  * @throws ApiError if the pod does not exist, or if the eviction is refused
  */
 async function takeFromBudget(asked: SpecialRequest, dryRun: boolean): Promise<string | null> {
-  const { namespace, name } = asked.request.info;
+  const { namespace } = asked.request.info;
   const [kind, ofBudgets] = [kindOf(asked, pods), kindOf(asked, budgets)];
   for (let tries = 1; ; tries += 1) {
-    const stored = await kind.objects.get(storageKeyOf(kind, namespace, name));
-    if (stored === null) throw notFound(kind.resource, name);
-    const pod = decodeFromStore(stored.bytes, stored.revision);
+    const pod = await readNamed(kind, asked);
     const matching = budgetsOf(pod, await listAll(ofBudgets, namespace));
     const decision = evictPod(pod, matching, asked.service.dependencies.now());
     if (decision instanceof ApiError) throw decision;
     const { budget, keepsVersion } = decision;
     if (budget === null || dryRun || (await storeBudget(ofBudgets, budget))) {
-      return keepsVersion ? String(stored.revision) : null;
+      return keepsVersion ? String(pod.metadata.resourceVersion) : null;
     }
     if (tries === maxTries)
       throw new ApiError('TooManyRequests', 'too many evictions at the same time: try again', {

@@ -3,12 +3,12 @@
  * Pure.
  */
 import { isSet, listAt, objectAt, stringAt, stringsAt, textEntriesAt } from '../../api/objects/read-path.ts';
-import { type Column, wide } from './printer.ts';
+import { type Column, name, nameOf, wide } from './printer.ts';
 
 /** For example `a=1,b=2`; `<none>` if there are no labels. */
 export function formatLabels(labels: unknown): string {
-  const entries = textEntriesAt(labels);
-  return entries.length === 0 ? '<none>' : labelTerms(entries).join(',');
+  const terms = textEntriesAt(labels).map(([key, value]) => `${key}=${value}`);
+  return terms.sort(compareText).join(',') || '<none>';
 }
 
 /** Formats a `LabelSelector` as in a query. Returns '' if it is missing or empty. */
@@ -85,10 +85,6 @@ export function compareText(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-function labelTerms(entries: readonly (readonly [string, string])[]): readonly string[] {
-  return entries.map(([key, value]) => `${key}=${value}`).sort(compareText);
-}
-
 function formatExpression(key: string, expression: unknown): string {
   const values = stringsAt(expression, 'values').toSorted(compareText).join(',');
   switch (stringAt(expression, 'operator')) {
@@ -101,4 +97,11 @@ function formatExpression(key: string, expression: unknown): string {
     default:
       return key;
   }
+}
+
+/** The column `Name` of a class, which is the default if one of these annotations is `true`. */
+export function className(...marks: readonly string[]): Column {
+  const isDefault = (object: unknown) =>
+    marks.some((mark) => stringAt(object, 'metadata', 'annotations', mark) === 'true');
+  return { ...name, cell: (object) => `${nameOf(object)}${isDefault(object) ? ' (default)' : ''}` };
 }

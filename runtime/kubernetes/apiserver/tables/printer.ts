@@ -38,6 +38,9 @@ export interface Printer {
   readonly compare?: (a: unknown, b: unknown) => number;
 }
 
+/** The keys have the form `GROUP/RESOURCE`. */
+export type Printers = Readonly<Record<string, Printer>>;
+
 export interface Column {
   readonly definition: ColumnDefinition;
   readonly cell: (object: unknown, nowMilliseconds: number) => Cell;
@@ -65,9 +68,9 @@ export function defineColumn(name: string, extras: ColumnExtras = {}): ColumnDef
   return { name, type: 'string', format: '', description: '', priority: 0, ...extras };
 }
 
-/** A column whose cell is the string at a path. */
-export function text(name: string, path: string): Column {
-  return column(name, (object) => stringAt(object, ...path.split('.')));
+/** A column whose cell is the string at a path, or else `otherwise`. */
+export function text(name: string, path: string, otherwise = ''): Column {
+  return column(name, (object) => stringAt(object, ...path.split('.')) || otherwise);
 }
 
 const nameDescription =

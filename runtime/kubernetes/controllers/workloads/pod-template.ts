@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import type { PodTemplateSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { stringifyJson } from '../../api/schemas/json-text.ts';
-import { setTemplateDefaults } from '../../apiserver/kinds/apps/templates.ts';
+import { setPodTemplateDefaults } from '../../apiserver/kinds/core/pod-template.ts';
 
 /** The characters of generated names. They include no vowels, so that names contain no words. */
 const letters = 'bcdfghjklmnpqrstvwxz2456789';
@@ -29,7 +29,7 @@ export function templateHash(template: PodTemplateSpec, collisions: number): str
  */
 export function isSameTemplate(a: PodTemplateSpec, b: PodTemplateSpec, ignoredLabel: string): boolean {
   const [first, second] = [a, b].map((template) =>
-    canonicalText(setTemplateDefaults(withoutLabel(template, ignoredLabel))),
+    canonicalText(setPodTemplateDefaults(withoutLabel(template, ignoredLabel))),
   );
   return first === second;
 }

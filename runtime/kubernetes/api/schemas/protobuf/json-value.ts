@@ -12,7 +12,7 @@ export function isObject(value: unknown): value is JsonObject {
 }
 
 /** Whether two values are equal, whatever the order of properties. */
-export function isSameJson(a: JsonValue, b: JsonValue): boolean {
+export function isSameJson(a: unknown, b: unknown): boolean {
   if (a === b) return true;
   if (a === null || b === null || typeof a !== 'object' || typeof b !== 'object') return false;
   if (Array.isArray(a) !== Array.isArray(b)) return false;
@@ -20,9 +20,7 @@ export function isSameJson(a: JsonValue, b: JsonValue): boolean {
   const names = Object.keys(left);
   return (
     names.length === Object.keys(right).length &&
-    names.every(
-      (name) => Object.hasOwn(right, name) && isSameJson(left[name] as JsonValue, right[name] as JsonValue),
-    )
+    names.every((name) => Object.hasOwn(right, name) && isSameJson(left[name], right[name]))
   );
 }
 
@@ -40,4 +38,32 @@ export function compareAsBytes(a: string, b: string): number {
   if (/[\ud800-\udfff]/.test(a) || /[\ud800-\udfff]/.test(b))
     return Buffer.compare(Buffer.from(a), Buffer.from(b));
   return a < b ? -1 : a > b ? 1 : 0;
+}
+
+export function withoutUndefined<T extends object>(object: T): T {
+  return Object.fromEntries(Object.entries(object).filter(([, value]) => value !== undefined)) as T;
+}
+
+/** Returns the same list if no item changes. */
+export function mapItems(
+  items: readonly JsonValue[],
+  change: (item: JsonValue, index: number) => JsonValue,
+): JsonValue {
+  const changed = items.map(change);
+  return changed.every((item, index) => item === items[index]) ? items : changed;
+}
+
+/** Removes the properties for which `change` returns undefined. Returns the same object if none changes. */
+export function mapProperties(
+  object: JsonObject,
+  change: (name: string, item: JsonValue) => JsonValue | undefined,
+): JsonObject {
+  const kept: JsonObject = {};
+  let isSame = true;
+  for (const [name, item] of Object.entries(object)) {
+    const value = change(name, item as JsonValue);
+    if (value !== undefined) setOwn(kept, name, value);
+    isSame &&= value === item;
+  }
+  return isSame ? object : kept;
 }

@@ -4,8 +4,9 @@
  */
 
 import { groups, type UserInfo } from '../../../api/user.ts';
+import { accountGroups, accountUserName } from '../../authentication/service-account-name.ts';
 import type { ResourceAttributes } from '../../authorization/attributes.ts';
-import type { Authorizer } from '../../authorization/authorizer.ts';
+import type { Authorizer, Decision } from '../../authorization/authorizer.ts';
 import { EvaluationError } from '../../cel/budget.ts';
 import type { FunctionTable } from '../../cel/signature.ts';
 import type { Type } from '../../cel/types.ts';
@@ -22,10 +23,6 @@ interface Check extends Asking {
 }
 interface PathCheck extends Asking {
   readonly path: string;
-}
-interface Decided {
-  readonly isAllowed: boolean;
-  readonly reason: string;
 }
 
 export const authorizerType: Type = { kind: 'opaque', name: 'Authorizer' };
@@ -65,8 +62,8 @@ export const authorizerFunctions: FunctionTable = {
     const { decide, user, path } = of<PathCheck>(self);
     return held('Decision', decide({ kind: 'nonResource', user, verb: String(verb), path }));
   },
-  'Decision.allowed(): bool': ([self]) => of<Decided>(self).isAllowed,
-  'Decision.reason(): string': ([self]) => of<Decided>(self).reason,
+  'Decision.allowed(): bool': ([self]) => of<Decision>(self).isAllowed,
+  'Decision.reason(): string': ([self]) => of<Decision>(self).reason,
   'Decision.errored(): bool': () => false,
   'Decision.error(): string': () => '',
 };
@@ -79,8 +76,8 @@ function at(self: Value | undefined, more: Partial<ResourceRef>): Value {
 }
 
 function accountOf(namespace: string, name: string): UserInfo {
-  const all = [groups.serviceAccounts, `${groups.serviceAccounts}:${namespace}`, groups.authenticated];
-  return { name: `system:serviceaccount:${namespace}:${name}`, uid: '', groups: all, extra: {} };
+  const all = [...accountGroups(namespace), groups.authenticated];
+  return { name: accountUserName({ namespace, name }), uid: '', groups: all, extra: {} };
 }
 
 function held(name: string, value: object): OpaqueValue {

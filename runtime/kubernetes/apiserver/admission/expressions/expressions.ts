@@ -35,34 +35,30 @@ const variables: Readonly<Record<string, Type>> = {
  */
 const maxCompiled = 1_000;
 
-export interface Expressions {
-  /** @throws ExpressionError */
-  readonly evaluate: (expression: string, bindings: Bindings, budget: Budget) => Value;
-}
+/** @throws ExpressionError */
+export type Evaluator = (expression: string, bindings: Bindings, budget: Budget) => Value;
 
-export function createExpressions(hasPatchTypes = false): Expressions {
+export function createEvaluator(hasPatchTypes = false): Evaluator {
   const compiled = new Map<string, CompileOutcome>();
-  return {
-    evaluate: (expression, bindings, budget) => {
-      let known = compiled.get(expression);
-      if (known === undefined) {
-        known = compileRule(expression, {
-          variables,
-          results: [dyn],
-          functions: authorizerFunctions,
-          hasPatchTypes,
-        });
-        const [oldest] = compiled.keys();
-        if (compiled.size >= maxCompiled && oldest !== undefined) compiled.delete(oldest);
-        compiled.set(expression, known);
-      }
-      if (known.kind === 'fault')
-        throw new ExpressionError(`compilation error: compilation failed: ${known.message}`);
-      const outcome = evaluate(known.rule, bindings, budget);
-      if (outcome.kind === 'value') return outcome.value;
-      const why = outcome.kind === 'error' ? outcome.message : 'actual cost limit exceeded';
-      throw new ExpressionError(`expression '${expression}' resulted in error: ${why}`);
-    },
+  return (expression, bindings, budget) => {
+    let known = compiled.get(expression);
+    if (known === undefined) {
+      known = compileRule(expression, {
+        variables,
+        results: [dyn],
+        functions: authorizerFunctions,
+        hasPatchTypes,
+      });
+      const [oldest] = compiled.keys();
+      if (compiled.size >= maxCompiled && oldest !== undefined) compiled.delete(oldest);
+      compiled.set(expression, known);
+    }
+    if (known.kind === 'fault')
+      throw new ExpressionError(`compilation error: compilation failed: ${known.message}`);
+    const outcome = evaluate(known.rule, bindings, budget);
+    if (outcome.kind === 'value') return outcome.value;
+    const why = outcome.kind === 'error' ? outcome.message : 'actual cost limit exceeded';
+    throw new ExpressionError(`expression '${expression}' resulted in error: ${why}`);
   };
 }
 

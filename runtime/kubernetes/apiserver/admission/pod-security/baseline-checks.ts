@@ -1,48 +1,40 @@
 /** The checks of the baseline level. (k8s.io/pod-security-admission/policy) Pure. */
 
 import { dockerRulesOf } from '../../../api/docker-rules.ts';
-import type { PodSpec, SELinuxOptions } from '../../../api/schemas/generated/types/api-core-v1.ts';
+import type { Container, PodSpec, SELinuxOptions } from '../../../api/schemas/generated/types/api-core-v1.ts';
+import { appArmorPrefix, seccompOfPod, seccompPrefix } from '../../kinds/core/pods/profile-annotations.ts';
 import type { Check } from './checks.ts';
+import { containersOf, distinct, nameAll, plural, quoteAll, settersOf, type Violation } from './checks.ts';
 import { checkProbeHosts } from './probe-hosts.ts';
-import { containersOf, distinct, nameAll, plural, quoteAll, settersOf, type Violation } from './words.ts';
 
 export const baselineChecks: readonly Check[] = [
-  { id: 'appArmorProfile', since: 0, check: (pod) => checkAppArmor(pod.spec, pod.annotations) },
-  { id: 'capabilities_baseline', since: 0, replacedSince: 22, check: ({ spec }) => checkCapabilities(spec) },
-  { id: 'hostNamespaces', since: 0, check: ({ spec }) => checkHostNamespaces(spec) },
-  { id: 'hostPathVolumes', since: 0, replacedSince: 0, check: ({ spec }) => checkHostPaths(spec) },
-  { id: 'hostPorts', since: 0, check: ({ spec }) => checkHostPorts(spec) },
+  { since: 0, check: (pod) => checkAppArmor(pod.spec, pod.annotations) },
+  { since: 0, replacedSince: 22, check: ({ spec }) => checkCapabilities(spec) },
+  { since: 0, check: ({ spec }) => checkHostNamespaces(spec) },
+  { since: 0, replacedSince: 0, check: ({ spec }) => checkHostPaths(spec) },
+  { since: 0, check: ({ spec }) => checkHostPorts(spec) },
+  { since: 34, check: ({ spec }) => checkProbeHosts(spec) },
+  { since: 0, check: ({ spec }) => checkPrivileged(spec) },
+  { since: 0, check: ({ spec }) => checkProcMount(spec) },
+  { since: 0, check: ({ spec }, version) => checkSeLinux(spec, version) },
   {
-    id: 'hostProbesAndHostLifecycle',
-    since: 34,
-    check: ({ spec }) => checkProbeHosts(spec),
-  },
-  { id: 'privileged', since: 0, check: ({ spec }) => checkPrivileged(spec) },
-  { id: 'procMount', since: 0, check: ({ spec }) => checkProcMount(spec) },
-  { id: 'seLinuxOptions', since: 0, check: ({ spec }, version) => checkSeLinux(spec, version) },
-  {
-    id: 'seccompProfile_baseline',
     since: 0,
     replacedSince: 19,
     check: ({ spec, annotations }, version) =>
       version < 19 ? checkSeccompAnnotations(spec, annotations) : checkSeccomp(spec),
   },
-  { id: 'sysctls', since: 0, check: (pod, version) => checkSysctls(pod.spec, pod.annotations, version) },
-  { id: 'ulimits', since: 0, check: ({ annotations }) => checkUlimits(annotations) },
-  { id: 'windowsHostProcess', since: 0, check: ({ spec }) => checkHostProcess(spec) },
+  { since: 0, check: (pod, version) => checkSysctls(pod.spec, pod.annotations, version) },
+  { since: 0, check: ({ annotations }) => checkUlimits(annotations) },
+  { since: 0, check: ({ spec }) => checkHostProcess(spec) },
 ];
 
 type Annotations = Readonly<Record<string, string>>;
 
-const appArmorPrefix = 'container.apparmor.security.beta.kubernetes.io/';
-
 function checkAppArmor(spec: PodSpec, annotations: Annotations): Violation | null {
-  const isBad = (type: string | undefined): boolean =>
-    type !== undefined && type !== 'RuntimeDefault' && type !== 'Localhost';
   const ofPod = spec.securityContext?.appArmorProfile?.type;
-  const bad = containersOf(spec).filter((one) => isBad(one.securityContext?.appArmorProfile?.type));
+  const bad = containersOf(spec).filter((one) => isBadProfile(one.securityContext?.appArmorProfile?.type));
   const types = bad.map((one) => one.securityContext?.appArmorProfile?.type ?? '');
-  const values = distinct([...types, ...(isBad(ofPod) ? [ofPod as string] : [])]);
+  const values = distinct([...types, ...(isBadProfile(ofPod) ? [ofPod as string] : [])]);
   const noted = Object.entries(annotations)
     .filter(([key, value]) => key.startsWith(appArmorPrefix) && !isAllowedProfile(value))
     .map(([key, value]) => `${key}=${JSON.stringify(value)}`)
@@ -50,13 +42,17 @@ function checkAppArmor(spec: PodSpec, annotations: Annotations): Violation | nul
   const all = [...values, ...(noted.length === 0 ? [] : [noted.join(', ')])];
   if (all.length === 0) return null;
   const setters = [
-    ...(settersOf(isBad(ofPod), bad) === '' ? [] : [settersOf(isBad(ofPod), bad)]),
+    ...(settersOf(isBadProfile(ofPod), bad) === '' ? [] : [settersOf(isBadProfile(ofPod), bad)]),
     ...(noted.length === 0 ? [] : [plural('annotation', noted.length)]),
   ];
   return {
     reason: plural('forbidden AppArmor profile', all.length),
     detail: `${setters.join(' and ')} must not set AppArmor profile type to ${quoteAll(all)}`,
   };
+}
+
+function isBadProfile(type: string | undefined): boolean {
+  return type !== undefined && type !== 'RuntimeDefault' && type !== 'Localhost';
 }
 
 function isAllowedProfile(value: string): boolean {
@@ -80,7 +76,7 @@ const usualCapabilities: ReadonlySet<string> = new Set([
 ]);
 
 function checkCapabilities(spec: PodSpec): Violation | null {
-  const added = (one: ReturnType<typeof containersOf>[number]): readonly string[] =>
+  const added = (one: Container): readonly string[] =>
     (one.securityContext?.capabilities?.add ?? []).filter((name) => !usualCapabilities.has(name));
   const bad = containersOf(spec).filter((one) => added(one).length > 0);
   if (bad.length === 0) return null;
@@ -103,7 +99,7 @@ function checkHostPaths({ volumes = [] }: PodSpec): Violation | null {
 }
 
 function checkHostPorts(spec: PodSpec): Violation | null {
-  const portsOf = (one: ReturnType<typeof containersOf>[number]): readonly string[] =>
+  const portsOf = (one: Container): readonly string[] =>
     (one.ports ?? []).filter(({ hostPort = 0 }) => hostPort !== 0).map(({ hostPort }) => String(hostPort));
   const bad = containersOf(spec).filter((one) => portsOf(one).length > 0);
   if (bad.length === 0) return null;
@@ -158,11 +154,8 @@ function checkSeLinux(spec: PodSpec, version: number): Violation | null {
   };
 }
 
-const seccompAnnotation = 'seccomp.security.alpha.kubernetes.io/pod';
-const seccompPrefix = 'container.seccomp.security.alpha.kubernetes.io/';
-
 function checkSeccompAnnotations(spec: PodSpec, annotations: Annotations): Violation | null {
-  const keys = [seccompAnnotation, ...containersOf(spec).map(({ name }) => `${seccompPrefix}${name}`)];
+  const keys = [seccompOfPod, ...containersOf(spec).map(({ name }) => `${seccompPrefix}${name}`)];
   const isGood = (value: string): boolean =>
     value === 'runtime/default' || value === 'docker/default' || value.startsWith('localhost/');
   const bad = distinct(
@@ -183,23 +176,18 @@ function checkSeccompAnnotations(spec: PodSpec, annotations: Annotations): Viola
  */
 export function checkSeccomp(spec: PodSpec): Violation | null {
   const ofPod = spec.securityContext?.seccompProfile?.type;
-  const typeOf = (one: ReturnType<typeof containersOf>[number]): string | undefined =>
-    one.securityContext?.seccompProfile?.type;
-  const bad = containersOf(spec).filter((one) => isBadSeccomp(typeOf(one)));
-  if (bad.length === 0 && !isBadSeccomp(ofPod)) return null;
+  const typeOf = (one: Container): string | undefined => one.securityContext?.seccompProfile?.type;
+  const bad = containersOf(spec).filter((one) => isBadProfile(typeOf(one)));
+  if (bad.length === 0 && !isBadProfile(ofPod)) return null;
   const types = distinct([
     ...bad.map((one) => typeOf(one) ?? ''),
-    ...(isBadSeccomp(ofPod) ? [ofPod ?? ''] : []),
+    ...(isBadProfile(ofPod) ? [ofPod ?? ''] : []),
   ]);
-  const setters = settersOf(isBadSeccomp(ofPod), bad);
+  const setters = settersOf(isBadProfile(ofPod), bad);
   return {
     reason: 'seccompProfile',
     detail: `${setters} must not set securityContext.seccompProfile.type to ${quoteAll(types)}`,
   };
-}
-
-function isBadSeccomp(type: string | undefined): boolean {
-  return type !== undefined && type !== 'RuntimeDefault' && type !== 'Localhost';
 }
 
 /** Sysctls that affect only the pod itself, with the first minor version of Kubernetes that allows them. */

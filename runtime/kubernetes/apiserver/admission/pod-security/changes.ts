@@ -5,16 +5,14 @@
 import { dockerAnnotation } from '../../../api/docker-rules.ts';
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
 import { listAt, objectAt, stringAt } from '../../../api/objects/read-path.ts';
-
-const prefix = 'container.seccomp.security.alpha.kubernetes.io/';
-const ofPod = 'seccomp.security.alpha.kubernetes.io/pod';
+import { seccompOfPod, seccompPrefix } from '../../kinds/core/pods/profile-annotations.ts';
 
 export function isSignificantChange(next: ApiObject, old: ApiObject): boolean {
   const changesAnnotation = (key: string): boolean => annotation(next, key) !== annotation(old, key);
-  if (changesAnnotation(ofPod) || changesAnnotation(dockerAnnotation)) return true;
+  if (changesAnnotation(seccompOfPod) || changesAnnotation(dockerAnnotation)) return true;
   const changesContainer = (container: unknown, last: unknown): boolean =>
     stringAt(container, 'image') !== stringAt(last, 'image') ||
-    changesAnnotation(`${prefix}${stringAt(container, 'name')}`);
+    changesAnnotation(`${seccompPrefix}${stringAt(container, 'name')}`);
   for (const list of ['containers', 'initContainers']) {
     const [after, before] = [listAt(next, 'spec', list), listAt(old, 'spec', list)];
     if (after.length !== before.length) return true;

@@ -3,10 +3,9 @@
  * (k8s.io/pod-security-admission/policy/registry.go) Pure.
  */
 import { baselineChecks } from './baseline-checks.ts';
-import type { CheckedPod } from './checks.ts';
+import type { CheckedPod, Violation } from './checks.ts';
 import type { LevelVersion } from './levels.ts';
 import { restrictedChecks } from './restricted-checks.ts';
-import type { Violation } from './words.ts';
 
 export const baseline: LevelVersion = { level: 'baseline', version: Number.POSITIVE_INFINITY };
 

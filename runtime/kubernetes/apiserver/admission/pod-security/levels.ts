@@ -27,8 +27,6 @@ const prefix = 'pod-security.kubernetes.io/';
 export const enforceLabel = `${prefix}enforce`;
 const levels: readonly Level[] = ['privileged', 'baseline', 'restricted'];
 const latest = Number.POSITIVE_INFINITY;
-/** The level of a namespace without labels. */
-const open: LevelVersion = { level: 'privileged', version: latest };
 
 export function policyOf(labels: Readonly<Record<string, string>>): Policy {
   const errors: LabelError[] = [];
@@ -64,8 +62,7 @@ function readMode(labels: Readonly<Record<string, string>>, mode: Mode, errors: 
   // An invalid `enforce` label counts as `restricted`, the safe choice. An invalid `audit` or `warn` label
   // counts as `privileged`, which reports nothing.
   const fallback = mode === 'enforce' && level !== undefined ? 'restricted' : 'privileged';
-  const chosen = known ?? (level === undefined ? open.level : fallback);
-  return { level: chosen, version: minor ?? latest };
+  return { level: known ?? fallback, version: minor ?? latest };
 }
 
 function readVersion(text: string): number | null {

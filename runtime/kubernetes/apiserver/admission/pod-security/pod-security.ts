@@ -3,9 +3,10 @@
  * levels are only reported. (k8s.io/pod-security-admission/admission)
  */
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
-import { type FieldError, invalid, notFound } from '../../../api/status.ts';
+import { type FieldError, invalid } from '../../../api/status.ts';
 import { type Asked, isOf, type Plugin, refuse } from '../plugin.ts';
 import type { Reads } from '../reads.ts';
+import { existingNamespace } from '../reads.ts';
 import { isSignificantChange } from './changes.ts';
 import type { CheckedPod } from './checks.ts';
 import { inDetail, inShort, violationsOf } from './evaluate.ts';
@@ -42,10 +43,10 @@ export function podSecurity(reads: Reads, defaults?: DefaultLevels): Plugin {
       if (object === null || (operation !== 'CREATE' && operation !== 'UPDATE')) return;
       if (isOf(asked, 'namespaces')) return await checkNamespace(reads, asked, object, levelsOf);
       if (isOf(asked, 'pods', 'pods/ephemeralcontainers', 'pods/resize'))
-        return checkPod(levelsOf(await namespaceOf(reads, asked)), asked, object);
+        return checkPod(levelsOf(await existingNamespace(reads, asked.namespace)), asked, object);
       const template = asked.subresource === '' ? templateOf(asked.resource, object) : null;
       if (template === null) return;
-      const policy = levelsOf(await namespaceOf(reads, asked));
+      const policy = levelsOf(await existingNamespace(reads, asked.namespace));
       annotateViolations(asked, policy, template);
       warn(asked, policy, template);
     },
@@ -77,12 +78,6 @@ function warn(asked: Asked, { of: { warn: level } }: Policy, pod: CheckedPod): v
   const violations = violationsOf(pod, level);
   if (violations.length === 0) return;
   asked.warn(`would violate PodSecurity "${formatLevel(level)}": ${inDetail(violations)}`);
-}
-
-async function namespaceOf(reads: Reads, { namespace }: Asked): Promise<ApiObject> {
-  const found = await reads.get('namespaces', '', namespace);
-  if (found === null) throw notFound({ group: '', resource: 'namespaces' }, namespace);
-  return found;
 }
 
 /**

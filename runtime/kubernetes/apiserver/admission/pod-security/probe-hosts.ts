@@ -1,6 +1,6 @@
 /** With a host in a probe or hook, a pod can make its node send requests anywhere. Pure. */
 import type { PodSpec } from '../../../api/schemas/generated/types/api-core-v1.ts';
-import { containersOf, distinct, plural, quoteAll, type Violation } from './words.ts';
+import { containersOf, distinct, plural, quoteAll, type Violation } from './checks.ts';
 
 export function checkProbeHosts(spec: PodSpec): Violation | null {
   const found = containersOf(spec).flatMap(

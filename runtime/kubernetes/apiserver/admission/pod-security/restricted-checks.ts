@@ -5,27 +5,15 @@
 import type { Container, PodSpec, Volume } from '../../../api/schemas/generated/types/api-core-v1.ts';
 import { checkSeccomp } from './baseline-checks.ts';
 import type { Check } from './checks.ts';
-import { containersOf, distinct, nameAll, plural, quoteAll, settersOf, type Violation } from './words.ts';
+import { containersOf, distinct, nameAll, plural, quoteAll, settersOf, type Violation } from './checks.ts';
 
 export const restrictedChecks: readonly Check[] = [
-  {
-    id: 'allowPrivilegeEscalation',
-    since: 8,
-    check: ({ spec }, version) => unlessWindows(spec, version, checkEscalation),
-  },
-  {
-    id: 'capabilities_restricted',
-    since: 22,
-    check: ({ spec }, version) => unlessWindows(spec, version, checkDropped),
-  },
-  { id: 'restrictedVolumes', since: 0, check: ({ spec }) => checkVolumes(spec) },
-  { id: 'runAsNonRoot', since: 0, check: ({ spec }) => checkNonRoot(spec) },
-  { id: 'runAsUser', since: 23, check: ({ spec }) => checkUser(spec) },
-  {
-    id: 'seccompProfile_restricted',
-    since: 19,
-    check: ({ spec }, version) => unlessWindows(spec, version, checkProfile),
-  },
+  { since: 8, check: ({ spec }, version) => unlessWindows(spec, version, checkEscalation) },
+  { since: 22, check: ({ spec }, version) => unlessWindows(spec, version, checkDropped) },
+  { since: 0, check: ({ spec }) => checkVolumes(spec) },
+  { since: 0, check: ({ spec }) => checkNonRoot(spec) },
+  { since: 23, check: ({ spec }) => checkUser(spec) },
+  { since: 19, check: ({ spec }, version) => unlessWindows(spec, version, checkProfile) },
 ];
 
 /** From Kubernetes 1.25 on, skips the check for Windows pods, because Windows does not have the setting. */

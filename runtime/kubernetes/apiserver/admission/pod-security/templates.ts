@@ -1,6 +1,8 @@
 /** Finds the pod template in a workload. Pure. */
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
-import { objectAt } from '../../../api/objects/read-path.ts';
+import { isSet, objectAt } from '../../../api/objects/read-path.ts';
+import type { GroupResource } from '../../../api/status.ts';
+import { formatGroupResource } from '../../../api/status.ts';
 import type { CheckedPod } from './checks.ts';
 
 /** The path of the template in an object, by `RESOURCE.GROUP`. */
@@ -16,21 +18,15 @@ const templates: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Returns null if the object has no template. */
-export function templateOf(
-  resource: { group: string; resource: string },
-  object: ApiObject,
-): CheckedPod | null {
-  const { group, resource: plural } = resource;
-  const path = templates[group === '' ? plural : `${plural}.${group}`];
+export function templateOf(resource: GroupResource, object: ApiObject): CheckedPod | null {
+  const path = templates[formatGroupResource(resource)];
   if (path === undefined) return null;
-  const { spec } = objectAt(object, ...path);
-  return spec === undefined || spec === null
-    ? null
-    : podOf(objectAt(object, ...path) as unknown as ApiObject);
+  const template = objectAt(object, ...path);
+  return isSet(template.spec) ? podOf(template as ApiObject) : null;
 }
 
 export function podOf({ metadata, spec }: ApiObject): CheckedPod {
-  const annotations = (metadata?.annotations ?? {}) as Readonly<Record<string, string>>;
+  const annotations = metadata?.annotations ?? {};
   const { containers = [], ...others } = (spec ?? {}) as Partial<CheckedPod['spec']>;
   return { annotations, spec: { ...others, containers } };
 }

@@ -1,5 +1,4 @@
 /** Finds the admission policies and bindings that match a request. */
-import type { ApiObject } from '../../../api/objects/object-bytes.ts';
 import type {
   MatchResources,
   ValidatingAdmissionPolicy,
@@ -9,8 +8,7 @@ import type { Authorizer } from '../../authorization/authorizer.ts';
 import type { Resource } from '../../resources/resource.ts';
 import type { Asked } from '../plugin.ts';
 import type { Reads } from '../reads.ts';
-import { matchesNamespace } from '../webhooks/match-namespace.ts';
-import { isExempt, matchesSelector, matchRules } from '../webhooks/match-rules.ts';
+import { isExempt, matchesNamespace, matchesObjects, matchRules } from '../webhooks/match-rules.ts';
 import type { FindParams } from './params.ts';
 
 export interface PolicyOptions {
@@ -90,9 +88,6 @@ async function isAbout(
   const others = matchPolicy === 'Equivalent' ? equivalents(asked.resource) : [];
   if (matchRules(excludeResourceRules, asked, others) !== null) return false;
   if (resourceRules.length > 0 && matchRules(resourceRules, asked, others) === null) return false;
-  const labelled = [asked.object, asked.old].filter((one) => one !== null);
-  const selects = ({ metadata }: ApiObject): boolean =>
-    matchesSelector(match?.objectSelector, metadata?.labels ?? {});
-  if (labelled.length > 0 && !labelled.some(selects)) return false;
+  if (!matchesObjects(match?.objectSelector, asked)) return false;
   return await matchesNamespace(reads, match?.namespaceSelector, asked);
 }

@@ -6,12 +6,7 @@ import type {
   Validation,
 } from '../../../api/schemas/generated/types/api-admissionregistration-v1.ts';
 import type { Budget } from '../../cel/budget.ts';
-import {
-  type Bindings,
-  ExpressionError,
-  type Expressions,
-  lazyVariables,
-} from '../expressions/expressions.ts';
+import { type Bindings, type Evaluator, ExpressionError, lazyVariables } from '../expressions/expressions.ts';
 
 export interface FailedValidation {
   readonly reason: string;
@@ -34,17 +29,17 @@ export interface PolicyContext {
 }
 
 export function decide(
-  expressions: Expressions,
+  evaluator: Evaluator,
   { spec, metadata }: ValidatingAdmissionPolicy,
   given: Bindings,
   { budget, annotate }: PolicyContext,
 ): readonly FailedValidation[] {
   const isStrict = spec?.failurePolicy !== 'Ignore';
   const variables = lazyVariables(spec?.variables ?? [], (expression, before) =>
-    expressions.evaluate(expression, { ...given, variables: before }, budget),
+    evaluator(expression, { ...given, variables: before }, budget),
   );
   const bindings = { ...given, variables };
-  const attempt = (expression: string): Attempt => attemptAt(expressions, expression, bindings, budget);
+  const attempt = (expression: string): Attempt => attemptAt(evaluator, expression, bindings, budget);
   const conditions = (spec?.matchConditions ?? []).map(({ expression = '' }) => attempt(expression));
   // If one condition is false, the policy does not apply, even if other conditions cannot be evaluated.
   if (conditions.some((outcome) => outcome.kind === 'value' && outcome.value !== true)) return [];
@@ -68,14 +63,9 @@ export function decide(
 type Attempt =
   { readonly kind: 'value'; readonly value: unknown } | { readonly kind: 'failed'; readonly why: string };
 
-function attemptAt(
-  expressions: Expressions,
-  expression: string,
-  bindings: Bindings,
-  budget: Budget,
-): Attempt {
+function attemptAt(evaluator: Evaluator, expression: string, bindings: Bindings, budget: Budget): Attempt {
   try {
-    return { kind: 'value', value: expressions.evaluate(expression, bindings, budget) };
+    return { kind: 'value', value: evaluator(expression, bindings, budget) };
   } catch (error) {
     if (!(error instanceof ExpressionError)) throw error;
     return { kind: 'failed', why: error.message };

@@ -6,7 +6,6 @@ import type {
   MutatingAdmissionPolicy as Policy,
 } from '../../../api/schemas/generated/types/api-admissionregistration-v1.ts';
 import { isSameJson, type JsonObject } from '../../../api/schemas/protobuf/json-value.ts';
-import { ApiError } from '../../../api/status.ts';
 import type { Value } from '../../cel/values.ts';
 import type { Shape } from '../../managed-fields/shape.ts';
 import type { Resource } from '../../resources/resource.ts';
@@ -14,13 +13,13 @@ import {
   type Bindings,
   bindingsOf,
   celValue,
-  createExpressions,
+  createEvaluator,
+  type Evaluator,
   ExpressionError,
-  type Expressions,
   lazyVariables,
   newBudget,
 } from '../expressions/expressions.ts';
-import { type Asked, refuse } from '../plugin.ts';
+import { type Asked, refuseWithCause } from '../plugin.ts';
 import { matchRules } from '../webhooks/match-rules.ts';
 import { versioned, type WebhookOptions } from '../webhooks/webhooks.ts';
 import { applyConfiguration, applyPatchValue } from './apply-mutation.ts';
@@ -41,10 +40,10 @@ export interface Mutated {
 export function mutatingPolicies(
   options: MutatingOptions,
 ): (asked: Asked, object: ApiObject) => Promise<Mutated> {
-  const expressions = createExpressions(true);
+  const evaluator = createEvaluator(true);
   return async (asked, first) => {
     const mutate = (bound: Bound<Policy, Binding>, object: ApiObject) =>
-      mutateBy(options, expressions, bound, { ...asked, object });
+      mutateBy(options, evaluator, bound, { ...asked, object });
     const results = new Map<Bound<Policy, Binding>, ApiObject>();
     let object = first;
     for (const bound of await boundPolicies<Policy, Binding>(options, { ...asked, object }, 'mutating')) {
@@ -55,7 +54,7 @@ export function mutatingPolicies(
     const reinvoke = async (changed: ApiObject): Promise<ApiObject> => {
       let last = changed;
       for (const [bound, result] of results)
-        if (!isSameJson(result as JsonObject, last as JsonObject)) last = (await mutate(bound, last)) ?? last;
+        if (!isSameJson(result, last)) last = (await mutate(bound, last)) ?? last;
       return last;
     };
     return { object, reinvoke };
@@ -65,7 +64,7 @@ export function mutatingPolicies(
 /** Returns null if the policy's conditions do not match. */
 async function mutateBy(
   options: MutatingOptions,
-  expressions: Expressions,
+  evaluator: Evaluator,
   { policy, binding }: Bound<Policy, Binding>,
   asked: Asked & { readonly object: ApiObject },
 ): Promise<ApiObject | null> {
@@ -80,8 +79,7 @@ async function mutateBy(
     if (!(error instanceof ExpressionError)) throw error;
     if (failurePolicy === 'Ignore') return null;
     const why = `policy '${policy.metadata?.name}' with binding '${binding.metadata?.name}' denied request: ${error.message}`;
-    const { message, details } = refuse(asked, why);
-    throw new ApiError('Invalid', message, { ...details, causes: [{ message: why }] });
+    throw refuseWithCause(asked, why, { message: why }, 'Invalid');
   };
   const found = await paramsOf(options.findParams, asked, policy, binding);
   if (found.kind === 'failed') return fail(new ExpressionError(found.why));
@@ -98,8 +96,7 @@ async function mutateBy(
     const budget = newBudget();
     const evaluate = (expression: string): Value => {
       const given: Bindings = { ...ofRequest, params, object: celValue(object) };
-      const read = (text: string, known: Value) =>
-        expressions.evaluate(text, { ...given, variables: known }, budget);
+      const read = (text: string, known: Value) => evaluator(text, { ...given, variables: known }, budget);
       return read(expression, lazyVariables(variables, read));
     };
     const errors: unknown[] = [];
@@ -119,7 +116,7 @@ async function mutateBy(
     }
   }
   if (!hasMatched) return null;
-  if (isSameJson(object as JsonObject, before as JsonObject)) return asked.object;
+  if (isSameJson(object, before)) return asked.object;
   return options.normalize(asked.resource, (await versioned(options, resource, asked.resource, object))!);
 }
 

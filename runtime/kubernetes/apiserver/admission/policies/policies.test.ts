@@ -1,8 +1,8 @@
 import t from 'tap';
 import { ApiError } from '../../../api/status.ts';
-import { celConditions } from '../expressions/evaluate-condition.ts';
 import type { Asked } from '../plugin.ts';
 import { ask, readsOf } from '../testing/ask.ts';
+import { celConditions } from '../webhooks/conditions.ts';
 import { admissionPolicies } from './policy-plugin.ts';
 
 const pod = {

@@ -2,15 +2,15 @@ import type {
   ValidatingAdmissionPolicy,
   ValidatingAdmissionPolicyBinding,
 } from '../../../api/schemas/generated/types/api-admissionregistration-v1.ts';
-import { ApiError, type StatusReason } from '../../../api/status.ts';
-import { bindingsOf, createExpressions, type Expressions, newBudget } from '../expressions/expressions.ts';
-import { type Asked, type Plugin, refuse } from '../plugin.ts';
+import type { StatusReason } from '../../../api/status.ts';
+import { bindingsOf, createEvaluator, type Evaluator, newBudget } from '../expressions/expressions.ts';
+import { type Asked, type Plugin, refuseWithCause } from '../plugin.ts';
 import { type Bound, boundPolicies, type PolicyOptions } from './bound-policies.ts';
 import { type Complaint, decide } from './decide.ts';
 import { paramsOf } from './params.ts';
 
 export function admissionPolicies(options: PolicyOptions): Plugin {
-  const expressions = createExpressions();
+  const evaluator = createEvaluator();
   return {
     validate: async (asked) => {
       const bound = await boundPolicies<ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding>(
@@ -19,9 +19,7 @@ export function admissionPolicies(options: PolicyOptions): Plugin {
         'validating',
       );
       if (bound.length === 0) return;
-      const complaints = await Promise.all(
-        bound.map((one) => complaintsOf(options, expressions, asked, one)),
-      );
+      const complaints = await Promise.all(bound.map((one) => complaintsOf(options, evaluator, asked, one)));
       report(asked, complaints.flat());
     },
   };
@@ -29,7 +27,7 @@ export function admissionPolicies(options: PolicyOptions): Plugin {
 
 async function complaintsOf(
   options: PolicyOptions,
-  expressions: Expressions,
+  evaluator: Evaluator,
   asked: Asked,
   { policy, binding }: Bound<ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding>,
 ): Promise<readonly Complaint[]> {
@@ -37,14 +35,13 @@ async function complaintsOf(
   const namespace = asked.namespace === '' ? null : await reads.get('namespaces', '', asked.namespace);
   const bindings = bindingsOf(asked, await authorizer(), namespace);
   const params = await paramsOf(findParams, asked, policy, binding);
-  const isStrict = policy.spec?.failurePolicy !== 'Ignore';
   if (params.kind === 'failed') {
     const complaint = { policy, binding, reason: 'Invalid', message: params.why, index: 0 } as const;
-    return isStrict ? [complaint] : [];
+    return policy.spec?.failurePolicy === 'Ignore' ? [] : [complaint];
   }
   const budget = newBudget();
   return params.all.flatMap((one) =>
-    decide(expressions, policy, { ...bindings, params: one }, { budget, annotate: asked.annotate }).map(
+    decide(evaluator, policy, { ...bindings, params: one }, { budget, annotate: asked.annotate }).map(
       (said) => ({
         ...said,
         policy,
@@ -71,10 +68,10 @@ function report(asked: Asked, complaints: readonly Complaint[]): void {
   }
   const noted = complaints
     .filter((one) => acts(one, 'Audit'))
-    .map(({ message, ...one }) => {
-      const [policy, binding] = namesOf({ ...one, message });
+    .map((one) => {
+      const [policy, binding] = namesOf(one);
       const validationActions = one.binding.spec?.validationActions ?? [];
-      return { message, policy, binding, expressionIndex: one.index, validationActions };
+      return { message: one.message, policy, binding, expressionIndex: one.index, validationActions };
     });
   if (noted.length > 0) {
     asked.annotate('validation.policy.admission.k8s.io/validation_failure', JSON.stringify(noted));
@@ -83,11 +80,7 @@ function report(asked: Asked, complaints: readonly Complaint[]): void {
   if (denied === undefined) return;
   const [policy, binding] = namesOf(denied);
   const why = `ValidatingAdmissionPolicy '${policy}' with binding '${binding}' denied request: ${denied.message}`;
-  const { message, details } = refuse(asked, why);
-  throw new ApiError(reasons[denied.reason] ?? 'Invalid', message, {
-    ...details,
-    causes: [{ message: why }],
-  });
+  throw refuseWithCause(asked, why, { message: why }, reasons[denied.reason] ?? 'Invalid');
 }
 
 function namesOf({ policy, binding }: Complaint): readonly [string, string] {

@@ -1,5 +1,7 @@
 /** Checks the CEL match conditions that decide whether a webhook is called. */
 import type { MatchCondition } from '../../../api/schemas/generated/types/api-admissionregistration-v1.ts';
+import type { Authorizer } from '../../authorization/authorizer.ts';
+import { bindingsOf, createEvaluator, newBudget } from '../expressions/expressions.ts';
 import type { Asked } from '../plugin.ts';
 
 /** Whether the condition is true. Rejects or throws if the expression cannot be evaluated. */
@@ -23,4 +25,13 @@ export async function checkConditions(
     }
   }
   return failures.length === 0 ? { kind: 'all' } : { kind: 'failed', why: failures.join(', ') };
+}
+
+/** @param authorizer resolves when this node has loaded the RBAC rules */
+export function celConditions(authorizer: () => Promise<Authorizer>): EvaluateCondition {
+  const evaluator = createEvaluator();
+  return async (expression, asked) => {
+    const bindings = bindingsOf(asked, await authorizer(), null);
+    return evaluator(expression, bindings, newBudget()) === true;
+  };
 }

@@ -1,25 +1,16 @@
 /**
- * Matches a request against the rules of a webhook or policy.
- * (k8s.io/apiserver/pkg/admission/plugin/webhook/predicates) Pure.
+ * Matches a request against the rules and selectors of a webhook or policy.
+ * (k8s.io/apiserver/pkg/admission/plugin/webhook/predicates)
  */
 
-import {
-  type LabelSelector,
-  type Labels,
-  matchesLabels,
-  type Requirement,
-} from '../../../api/selectors/label-selector.ts';
+import type { NamedRuleWithOperations } from '../../../api/schemas/generated/types/api-admissionregistration-v1.ts';
+import type { LabelSelector } from '../../../api/schemas/generated/types/meta-v1.ts';
+import { type Labels, matchesLabels } from '../../../api/selectors/label-selector.ts';
+import { isEmptySelector, requirementsOf } from '../../kinds/meta/selection.ts';
 import type { Resource } from '../../resources/resource.ts';
 import type { Asked } from '../plugin.ts';
-
-export interface Rule {
-  readonly operations?: readonly string[] | undefined;
-  readonly apiGroups?: readonly string[] | undefined;
-  readonly apiVersions?: readonly string[] | undefined;
-  readonly resources?: readonly string[] | undefined;
-  readonly resourceNames?: readonly string[] | undefined;
-  readonly scope?: string | undefined;
-}
+import type { Reads } from '../reads.ts';
+import { existingNamespace } from '../reads.ts';
 
 /**
  * Finds the version of the resource that the rules match: the request's own version, or an equivalent one.
@@ -27,27 +18,28 @@ export interface Rule {
  * @returns null if no rule matches
  */
 export function matchRules(
-  rules: readonly Rule[],
+  rules: readonly NamedRuleWithOperations[],
   asked: Asked,
   equivalents: readonly Resource[],
 ): Resource | null {
-  const isOwn = rules.some((rule) => fits(rule, asked, asked.resource));
-  if (isOwn) return asked.resource;
-  return equivalents.find((other) => rules.some((rule) => fits(rule, asked, other))) ?? null;
+  return [asked.resource, ...equivalents].find((one) => rules.some((rule) => fits(rule, asked, one))) ?? null;
 }
 
-function fits(rule: Rule, asked: Asked, { group, version, resource, namespaced }: Resource): boolean {
+function fits(
+  rule: NamedRuleWithOperations,
+  asked: Asked,
+  { group, version, resource, namespaced }: Resource,
+): boolean {
   const has = (list: readonly string[] | undefined, value: string): boolean =>
     list?.some((one) => one === '*' || one === value) === true;
   const scope = rule.scope ?? '*';
-  // Use the scope of the resource, not the path: a Namespace object is cluster-scoped, although its path
-  // contains a namespace.
-  const isWithin = namespaced;
   return (
     has(rule.operations, asked.operation) &&
     has(rule.apiGroups, group) &&
     has(rule.apiVersions, version) &&
-    (scope === '*' || (scope === 'Namespaced') === isWithin) &&
+    // Use the scope of the resource, not the path: a Namespace object is cluster-scoped, although its path
+    // contains a namespace.
+    (scope === '*' || (scope === 'Namespaced') === namespaced) &&
     (rule.resources ?? []).some((one) => fitsResource(one, resource, asked.subresource)) &&
     ((rule.resourceNames ?? []).length === 0 || rule.resourceNames?.includes(asked.name) === true)
   );
@@ -78,29 +70,34 @@ const exempt: ReadonlySet<string> = new Set([
   'validatingadmissionpolicybindings',
 ]);
 
-/** @param selector a `metav1.LabelSelector`; a missing or empty one matches everything */
-export function matchesSelector(selector: unknown, labels: Labels): boolean {
-  return matchesLabels(readSelector(selector), labels);
+/** A missing or empty selector matches everything. */
+export function matchesSelector(selector: LabelSelector | undefined, labels: Labels): boolean {
+  return matchesLabels(requirementsOf(selector ?? {}), labels);
 }
 
-const operators: Readonly<Record<string, Requirement['operator']>> = {
-  In: 'in',
-  NotIn: 'notIn',
-  Exists: 'exists',
-  DoesNotExist: 'doesNotExist',
-};
+/** Whether the new or the old object matches. A request without objects always matches. */
+export function matchesObjects(selector: LabelSelector | undefined, { object, old }: Asked): boolean {
+  const labelled = [object, old].filter((one) => one !== null);
+  return (
+    labelled.length === 0 ||
+    labelled.some(({ metadata }) => matchesSelector(selector, metadata?.labels ?? {}))
+  );
+}
 
-function readSelector(selector: unknown): LabelSelector {
-  const { matchLabels = {}, matchExpressions = [] } = (selector ?? {}) as {
-    readonly matchLabels?: Labels;
-    readonly matchExpressions?: readonly { key: string; operator: string; values?: readonly string[] }[];
-  };
-  return [
-    ...Object.entries(matchLabels).map(([key, value]) => ({ key, operator: 'in' as const, values: [value] })),
-    ...matchExpressions.map(({ key, operator, values = [] }) => ({
-      key,
-      values,
-      operator: operators[operator] ?? 'exists',
-    })),
-  ];
+/**
+ * A Namespace object is matched by its own labels. Other cluster-scoped objects always match.
+ * @throws ApiError if the namespace does not exist
+ */
+export async function matchesNamespace(
+  reads: Reads,
+  selector: LabelSelector | undefined,
+  asked: Asked,
+): Promise<boolean> {
+  const { resource, namespace, object, old } = asked;
+  const isNamespace = resource.group === '' && resource.resource === 'namespaces';
+  if (isNamespace) return matchesSelector(selector, (object ?? old)?.metadata.labels ?? {});
+  // Most selectors are empty and match every namespace. Do not read the namespace for them.
+  if (namespace === '' || isEmptySelector(selector)) return true;
+  const found = await existingNamespace(reads, namespace);
+  return matchesSelector(selector, found.metadata.labels ?? {});
 }

@@ -8,7 +8,7 @@ import type { UserInfo } from '../../../api/user.ts';
 import type { Resource } from '../../resources/resource.ts';
 import type { Asked } from '../plugin.ts';
 
-/** An invalid response of a webhook. The message says what is wrong. */
+/** The call of a webhook has failed, or its response is invalid. The message says what is wrong. */
 export class ReviewError extends Error {
   override readonly name = 'ReviewError';
 }

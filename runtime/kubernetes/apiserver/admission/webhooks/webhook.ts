@@ -6,7 +6,7 @@ import type {
   RuleWithOperations,
   WebhookClientConfig,
 } from '../../../api/schemas/generated/types/api-admissionregistration-v1.ts';
-import type { JsonObject } from '../../../api/schemas/protobuf/json-value.ts';
+import type { LabelSelector } from '../../../api/schemas/generated/types/meta-v1.ts';
 
 export interface Webhook {
   readonly name: string;
@@ -17,8 +17,8 @@ export interface Webhook {
   readonly rules: readonly RuleWithOperations[];
   readonly failurePolicy: 'Ignore' | 'Fail';
   readonly matchPolicy: 'Exact' | 'Equivalent';
-  readonly namespaceSelector: JsonObject | undefined;
-  readonly objectSelector: JsonObject | undefined;
+  readonly namespaceSelector: LabelSelector | undefined;
+  readonly objectSelector: LabelSelector | undefined;
   readonly sideEffects: string;
   readonly timeoutSeconds: number;
   readonly reinvocationPolicy: 'Never' | 'IfNeeded';

@@ -1,6 +1,5 @@
 /** Calls admission webhooks over HTTPS. (k8s.io/apiserver/pkg/admission/plugin/webhook) */
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
-import type { WebhookClientConfig } from '../../../api/schemas/generated/types/api-admissionregistration-v1.ts';
 import { isSameJson, type JsonObject } from '../../../api/schemas/protobuf/json-value.ts';
 import { ApiError } from '../../../api/status.ts';
 import { askWebhook, type ResolveService } from '../../outgoing/ask-webhook.ts';
@@ -10,8 +9,7 @@ import type { Asked, Plugin } from '../plugin.ts';
 import type { ReadResource, Reads } from '../reads.ts';
 import { checkConditions, type EvaluateCondition } from './conditions.ts';
 import { callFailed, denied, noDryRun } from './denial.ts';
-import { matchesNamespace } from './match-namespace.ts';
-import { isExempt, matchesSelector, matchRules } from './match-rules.ts';
+import { isExempt, matchesNamespace, matchesObjects, matchRules } from './match-rules.ts';
 import { ReviewError, readVerdict, reviewRequest, type Verdict } from './review.ts';
 import { type Webhook, webhooksOf } from './webhook.ts';
 
@@ -80,7 +78,7 @@ async function mutateBy(options: WebhookOptions, webhook: Webhook, asked: Asked)
     const patched = applyJsonPatch(before as JsonObject, verdict.patch) as unknown as ApiObject;
     const back = (await versioned(options, call.resource, asked.resource, patched)) as ApiObject;
     const next = options.normalize(asked.resource, back);
-    return isSameJson(next as JsonObject, object as JsonObject) ? object : next;
+    return isSameJson(next, object) ? object : next;
   } catch (error) {
     if (!(error instanceof PatchError)) throw error;
     throw new ApiError('InternalError', `Internal error occurred: ${error.message}`);
@@ -127,9 +125,7 @@ async function matching(options: WebhookOptions, webhook: Webhook, asked: Asked)
   const resource = matchRules(rules, asked, others);
   if (resource === null) return null;
   if (!(await matchesNamespace(options.reads, namespaceSelector, asked))) return null;
-  const labelled = [asked.object, asked.old].filter((one) => one !== null);
-  const isSelected = labelled.some(({ metadata }) => matchesSelector(objectSelector, metadata?.labels ?? {}));
-  if (labelled.length > 0 && !isSelected) return null;
+  if (!matchesObjects(objectSelector, asked)) return null;
   const outcome = await checkConditions(matchConditions, asked, options.evaluate);
   if (outcome.kind === 'not') return null;
   if (outcome.kind === 'failed') {
@@ -148,7 +144,7 @@ async function matching(options: WebhookOptions, webhook: Webhook, asked: Asked)
 async function ask(options: WebhookOptions, call: Call, asked: Asked): Promise<Verdict | null> {
   const { webhook } = call;
   const verdict = await verdictOf(options, call, asked).catch((error: unknown) => {
-    if (!(error instanceof CallError) && !(error instanceof ReviewError)) throw error;
+    if (!(error instanceof ReviewError)) throw error;
     if (webhook.failurePolicy === 'Ignore') return null;
     throw callFailed(webhook.name, error.message);
   });
@@ -168,7 +164,12 @@ async function verdictOf(
   const object = await versioned(options, asked.resource, resource, asked.object);
   const old = await versioned(options, asked.resource, resource, asked.old);
   const review = reviewRequest(uid, asked, { resource, object, old });
-  const answer = await callWebhook(webhook, options.resolve, review);
+  const limits = { timeoutSeconds: webhook.timeoutSeconds, maxBytes };
+  const answer = await askWebhook(webhook.clientConfig, options.resolve, review, limits).catch(
+    (cause: Error) => {
+      throw new ReviewError(`failed to call webhook: ${cause.message}`, { cause });
+    },
+  );
   return readVerdict(uid, answer, webhook.sort === 'mutating');
 }
 
@@ -184,30 +185,4 @@ export async function versioned(
 ): Promise<ApiObject | null> {
   if (object === null || from === to || object.kind !== from.kind) return object;
   return await convert(object, from, to);
-}
-
-interface CallTarget {
-  readonly clientConfig: WebhookClientConfig;
-  readonly timeoutSeconds: number;
-}
-
-/** The call of a webhook failed, or its response could not be read. The message says why. */
-class CallError extends Error {
-  override readonly name = 'CallError';
-}
-
-/**
- * @returns the JSON of the response
- * @throws CallError
- */
-async function callWebhook(
-  { clientConfig, timeoutSeconds }: CallTarget,
-  resolve: ResolveService,
-  review: object,
-): Promise<unknown> {
-  try {
-    return await askWebhook(clientConfig, resolve, review, { timeoutSeconds, maxBytes });
-  } catch (error) {
-    throw new CallError(`failed to call webhook: ${(error as Error).message}`, { cause: error });
-  }
 }

@@ -12,8 +12,8 @@ import { stringifyJson } from '../../../api/schemas/json-text.ts';
 import {
   isObject,
   isSameJson,
-  type JsonObject,
   type JsonValue,
+  withoutUndefined,
 } from '../../../api/schemas/protobuf/json-value.ts';
 import { ApiError } from '../../../api/status.ts';
 import type { ConvertObjects } from '../served/custom-kind.ts';
@@ -125,10 +125,6 @@ function refuse(object: JsonValue, sent: ApiObject, apiVersion: string): string 
 function withKeptMetadata(object: ApiObject, { metadata: sent }: ApiObject): ApiObject {
   const { labels: _, annotations: __, ...kept } = sent;
   const { labels, annotations } = object.metadata;
-  const own = {
-    ...(labels === undefined ? {} : { labels }),
-    ...(annotations === undefined ? {} : { annotations }),
-  };
-  const metadata = { ...kept, ...own } as ObjectMetadata;
-  return isSameJson(metadata as JsonObject, object.metadata as JsonObject) ? object : { ...object, metadata };
+  const metadata = { ...kept, ...withoutUndefined({ labels, annotations }) } as ObjectMetadata;
+  return isSameJson(metadata, object.metadata) ? object : { ...object, metadata };
 }

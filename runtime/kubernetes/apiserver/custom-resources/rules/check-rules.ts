@@ -3,6 +3,8 @@
  * update has not changed that value, the client gets only a warning. A broken rule that reads `oldSelf`
  * always causes an error. (k8s.io/apiextensions-apiserver/pkg/apiserver/schema/cel/validation.go) Pure.
  */
+
+import { orNull } from '../../../../base/or-null.ts';
 import type { ValidationRule } from '../../../api/schemas/generated/types/apiextensions-v1.ts';
 import { isObject, isSameJson, type JsonValue } from '../../../api/schemas/protobuf/json-value.ts';
 import type { FieldError } from '../../../api/status.ts';
@@ -125,11 +127,7 @@ function bindingsOf(
 
 /** Returns null for text that does not match its format, because validation already reports this error. */
 function fromJsonOrNull(value: JsonValue, type: RuleTree['type']): Value {
-  try {
-    return fromJson(value, type);
-  } catch {
-    return null;
-  }
+  return orNull(() => fromJson(value, type));
 }
 
 function wordsOfError(message: string, source: ValidationRule): string {

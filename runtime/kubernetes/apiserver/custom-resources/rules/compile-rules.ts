@@ -4,9 +4,12 @@
  */
 
 import type { ValidationRule } from '../../../api/schemas/generated/types/apiextensions-v1.ts';
+import { highestCost } from '../../cel/cost.ts';
 import { compileRule, type Rule } from '../../cel/rule.ts';
 import { bool, optionalOf, string, type Type } from '../../cel/types.ts';
-import { isResource, itemsOf, propertyOf, type Schema, valuesOf } from '../schema/schema.ts';
+import type { Schema } from '../schema/schema.ts';
+import { isResource, itemsOf, propertyOf, valuesOf } from '../schema/schema.ts';
+import { extentOfSchema } from './schema-extent.ts';
 import { typeOfSchema } from './schema-type.ts';
 
 export interface RuleTree {
@@ -83,8 +86,7 @@ function compileTree(ruleSchema: Schema, typeSchema: Schema, type: Type | null):
 }
 
 export function compileOne(source: ValidationRule, type: Type): CompiledRule {
-  const oldSelf = source.optionalOldSelf === true ? optionalOf(type) : type;
-  const variables = { self: type, oldSelf };
+  const variables = variablesOf(source, type);
   const rule = compileRule(source.rule.trim(), { variables, results: [bool] });
   if (rule.kind === 'fault') {
     const message = rule.isResult
@@ -101,4 +103,25 @@ export function compileOne(source: ValidationRule, type: Type): CompiledRule {
     ? 'messageExpression must evaluate to a string'
     : `messageExpression compilation failed: ${message.message}`;
   return { kind: 'fault', of: 'messageExpression', message: why };
+}
+
+/**
+ * Estimates the highest cost of one evaluation of a rule, and of its message expression.
+ * The cost is 0 if the rule cannot be compiled, because that error is reported elsewhere.
+ * @param place the schema that contains the rule
+ */
+export function costOfRule(rule: ValidationRule, place: Schema, isRoot: boolean) {
+  const [type, extent] = [typeOfSchema(place, isRoot), extentOfSchema(place, isRoot)];
+  if (type === null || extent === null) return { rule: 0, message: 0 };
+  const variables = variablesOf(rule, type);
+  const extents = { self: extent, oldSelf: extent };
+  const message = (rule.messageExpression ?? '').trim();
+  return {
+    rule: highestCost(rule.rule.trim(), { variables, results: [bool] }, extents) ?? 0,
+    message: message === '' ? 0 : (highestCost(message, { variables, results: [string] }, extents) ?? 0),
+  };
+}
+
+function variablesOf({ optionalOldSelf }: ValidationRule, type: Type) {
+  return { self: type, oldSelf: optionalOldSelf === true ? optionalOf(type) : type };
 }

@@ -3,7 +3,7 @@
  */
 import t from 'tap';
 import type { Schema } from '../schema/schema.ts';
-import { costOfRule } from './rule-cost.ts';
+import { costOfRule } from './compile-rules.ts';
 
 type Make = (most: number | undefined) => Schema;
 

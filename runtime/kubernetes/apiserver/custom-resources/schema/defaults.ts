@@ -9,6 +9,8 @@ import {
   isObject,
   type JsonObject,
   type JsonValue,
+  mapItems,
+  mapProperties,
   setOwn,
 } from '../../../api/schemas/protobuf/json-value.ts';
 import { ApiError } from '../../../api/status.ts';
@@ -88,23 +90,4 @@ function withMissing(object: JsonObject, { properties }: Schema, budget: JsonBud
   const whole: JsonObject = { ...object };
   for (const [name, property] of missing) setOwn(whole, name, defaultOf(property) as JsonValue);
   return whole;
-}
-
-function mapItems(items: readonly JsonValue[], change: (item: JsonValue) => JsonValue): JsonValue {
-  const changed = items.map(change);
-  return changed.every((item, index) => item === items[index]) ? items : changed;
-}
-
-function mapProperties(
-  object: JsonObject,
-  change: (name: string, item: JsonValue) => JsonValue | undefined,
-): JsonObject {
-  const kept: JsonObject = {};
-  let isSame = true;
-  for (const [name, item] of Object.entries(object)) {
-    const value = change(name, item as JsonValue);
-    if (value !== undefined) setOwn(kept, name, value);
-    isSame &&= value === item;
-  }
-  return isSame ? object : kept;
 }

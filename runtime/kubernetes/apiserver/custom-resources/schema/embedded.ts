@@ -7,31 +7,17 @@ import { pathSegment } from '../../../api/objects/name-rules.ts';
 import type { ObjectMetadata } from '../../../api/objects/object-bytes.ts';
 import { isObject, type JsonObject, type JsonValue } from '../../../api/schemas/protobuf/json-value.ts';
 import type { FieldError } from '../../../api/status.ts';
-import { below, invalidAt, requiredAt, within } from './faults.ts';
-import { isResource, itemsOf, propertyOf, type Schema, somewhere, valuesOf } from './schema.ts';
+import { below, checkParts, invalidAt, requiredAt } from './faults.ts';
+import { isResource, type Schema, somewhere } from './schema.ts';
 
 /** @param object the custom resource; its own metadata is checked elsewhere */
 export function checkEmbedded(object: JsonObject, schema: Schema): readonly FieldError[] {
-  return somewhere(schema, isResource) ? checkBelow(object, schema, '') : [];
+  return somewhere(schema, isResource) ? checkParts(object, schema, '', checkValue) : [];
 }
 
 function checkValue(value: JsonValue, schema: Schema, path: string): readonly FieldError[] {
   const own = isResource(schema) && isObject(value) ? checkOne(value, path) : [];
-  return [...own, ...checkBelow(value, schema, path)];
-}
-
-function checkBelow(value: JsonValue, schema: Schema, path: string): readonly FieldError[] {
-  if (Array.isArray(value)) {
-    const items = itemsOf(schema);
-    return items === null ? [] : value.flatMap((item, index) => checkValue(item, items, within(path, index)));
-  }
-  if (!isObject(value)) return [];
-  return Object.entries(value).flatMap(([name, item]) => {
-    const property = propertyOf(schema, name);
-    if (property !== null) return checkValue(item as JsonValue, property, below(path, name));
-    const values = valuesOf(schema);
-    return values === null ? [] : checkValue(item as JsonValue, values, within(path, name));
-  });
+  return [...own, ...checkParts(value, schema, path, checkValue)];
 }
 
 function checkOne(object: JsonObject, path: string): readonly FieldError[] {

@@ -1,22 +1,21 @@
-/**
- * Creates field errors with the messages of kube-apiserver.
- * (k8s.io/apimachinery/pkg/util/validation/field/errors.go)
- */
+/** The errors of custom resources, and the paths and numbers in them. The path of the root is empty. */
 
 import { shortPath } from '../../../api/objects/short-path.ts';
 import { stringifyJson } from '../../../api/schemas/json-text.ts';
+import type { JsonValue } from '../../../api/schemas/protobuf/json-value.ts';
+import { isObject } from '../../../api/schemas/protobuf/json-value.ts';
 import type { FieldError } from '../../../api/status.ts';
-
-/**
- * The longest text of a value in a message, in characters. Longer text is cut, because a value can be as
- * large as a request and occur in many errors.
- */
-const maxShownLength = 10_000;
-
-function show(value: unknown): string {
-  const text = stringifyJson(value ?? null);
-  return text.length > maxShownLength ? `${text.slice(0, maxShownLength)}...` : text;
-}
+import {
+  duplicate,
+  forbiddenField,
+  invalidValue,
+  notSupported,
+  required,
+  tooLong,
+  tooMany,
+} from '../../kinds/field-errors.ts';
+import type { Schema } from './schema.ts';
+import { itemsOf, propertyOf, valuesOf } from './schema.ts';
 
 /** In messages of kube-apiserver, `<nil>` is the path of the root. */
 function placed(field: string): string {
@@ -24,40 +23,33 @@ function placed(field: string): string {
 }
 
 export function invalidAt(field: string, value: unknown, why: string): FieldError {
-  const message = `Invalid value: ${show(value)}: ${why}`;
-  return { reason: 'FieldValueInvalid', field: placed(field), message };
+  return invalidValue(placed(field), value, why);
 }
 
 export function requiredAt(field: string, why = ''): FieldError {
-  const message = why === '' ? 'Required value' : `Required value: ${why}`;
-  return { reason: 'FieldValueRequired', field: placed(field), message };
+  return required(placed(field), why);
 }
 
 export function forbiddenAt(field: string, why: string): FieldError {
-  return { reason: 'FieldValueForbidden', field: placed(field), message: `Forbidden: ${why}` };
+  return forbiddenField(placed(field), why);
 }
 
 export function duplicateAt(field: string, value: unknown): FieldError {
-  return { reason: 'FieldValueDuplicate', field: placed(field), message: `Duplicate value: ${show(value)}` };
+  return duplicate(placed(field), value);
 }
 
 export function tooLongAt(field: string, most: number): FieldError {
-  const message = `Too long: may not be more than ${most} bytes`;
-  return { reason: 'FieldValueTooLong', field: placed(field), message };
+  return tooLong(placed(field), most);
 }
 
 export function tooManyAt(field: string, count: number, most: number): FieldError {
-  const message = `Too many: ${count}: must have at most ${most} items`;
-  return { reason: 'FieldValueTooMany', field: placed(field), message };
+  return tooMany(placed(field), count, most);
 }
 
 /** @param known the allowed values */
 export function notOneOf(field: string, value: unknown, known: readonly unknown[]): FieldError {
-  const words = known.map((one) =>
-    JSON.stringify(typeof one === 'string' ? one : stringifyJson(one as object)),
-  );
-  const message = `Unsupported value: ${show(value)}: supported values: ${words.join(', ')}`;
-  return { reason: 'FieldValueNotSupported', field: placed(field), message };
+  const words = known.map((one) => (typeof one === 'string' ? one : stringifyJson(one as object)));
+  return notSupported(placed(field), value, words);
 }
 
 /** Returns the path of a property, such as `spec.name`. */
@@ -68,4 +60,31 @@ export function below(field: string, name: string): string {
 /** Returns the path of a list item or of a map value, such as `list[0]`. */
 export function within(field: string, key: string | number): string {
   return shortPath(`${field}[${key}]`);
+}
+
+/** Formats numbers like Go's `%v`. */
+export function formatGoFloat(value: number): string {
+  const exponent = value === 0 ? 0 : Math.floor(Math.log10(Math.abs(value)));
+  if (exponent >= -4 && exponent < 21) return String(value);
+  return value.toExponential().replace(/e([+-])(\d)$/, 'e$10$2');
+}
+
+/** Calls `check` for each item or property of the value that has a schema. */
+export function checkParts(
+  value: JsonValue,
+  schema: Schema,
+  path: string,
+  check: (part: JsonValue, schema: Schema, path: string) => readonly FieldError[],
+): readonly FieldError[] {
+  if (Array.isArray(value)) {
+    const items = itemsOf(schema);
+    return items === null ? [] : value.flatMap((item, index) => check(item, items, within(path, index)));
+  }
+  if (!isObject(value)) return [];
+  return Object.entries(value).flatMap(([name, item]) => {
+    const property = propertyOf(schema, name);
+    if (property !== null) return check(item as JsonValue, property, below(path, name));
+    const values = valuesOf(schema);
+    return values === null ? [] : check(item as JsonValue, values, within(path, name));
+  });
 }

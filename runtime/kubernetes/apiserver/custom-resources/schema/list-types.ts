@@ -4,24 +4,13 @@
  */
 import { isObject, type JsonValue } from '../../../api/schemas/protobuf/json-value.ts';
 import type { FieldError } from '../../../api/status.ts';
-import { below, duplicateAt, invalidAt, within } from './faults.ts';
-import { itemsOf, listKeysOf, listTypeOf, propertyOf, type Schema, valuesOf } from './schema.ts';
+import { checkParts, duplicateAt, invalidAt, within } from './faults.ts';
+import { listKeysOf, listTypeOf, type Schema } from './schema.ts';
 
 /** @param path the path of the value; '' at the root */
 export function checkLists(value: JsonValue, schema: Schema, path: string): readonly FieldError[] {
-  if (Array.isArray(value)) {
-    const items = itemsOf(schema);
-    const inItems = (item: JsonValue, index: number): readonly FieldError[] =>
-      items === null ? [] : checkLists(item, items, within(path, index));
-    return [...checkOne(value, schema, path), ...value.flatMap(inItems)];
-  }
-  if (!isObject(value)) return [];
-  return Object.entries(value).flatMap(([name, item]) => {
-    const property = propertyOf(schema, name);
-    if (property !== null) return checkLists(item as JsonValue, property, below(path, name));
-    const values = valuesOf(schema);
-    return values === null ? [] : checkLists(item as JsonValue, values, within(path, name));
-  });
+  const ofParts = checkParts(value, schema, path, checkLists);
+  return Array.isArray(value) ? [...checkOne(value, schema, path), ...ofParts] : ofParts;
 }
 
 function checkOne(items: readonly JsonValue[], schema: Schema, path: string): readonly FieldError[] {

@@ -6,9 +6,9 @@
 
 import {
   isObject,
-  type JsonObject,
   type JsonValue,
-  setOwn,
+  mapItems,
+  mapProperties,
 } from '../../../api/schemas/protobuf/json-value.ts';
 import { below } from './faults.ts';
 import {
@@ -45,8 +45,6 @@ export function pruneDefault(value: JsonValue, schema: Schema): JsonValue {
   return pruneValue(value, schema, '', []);
 }
 
-type Keep = (name: string, item: JsonValue, path: string) => JsonValue | undefined;
-
 /** @param schema null if there is no schema; all properties of objects are then removed */
 function pruneValue(value: JsonValue, schema: Schema | null, path: string, unknown: string[]): JsonValue {
   if (schema !== null && keepsUnknown(schema)) return keepMost(value, schema, path, unknown);
@@ -55,7 +53,8 @@ function pruneValue(value: JsonValue, schema: Schema | null, path: string, unkno
     return mapItems(value, (item, index) => pruneValue(item, items, `${path}[${index}]`, unknown));
   }
   if (!isObject(value)) return value;
-  return mapProperties(value, path, (name, item, at) => {
+  return mapProperties(value, (name, item) => {
+    const at = below(path, name);
     if (schema !== null && isResource(schema) && ownProperties.has(name))
       return pruneOwn(name, item, at, unknown);
     const property = schema === null ? null : propertyOf(schema, name);
@@ -110,28 +109,10 @@ function keepMost(value: JsonValue, schema: Schema, path: string, unknown: strin
     return mapItems(value, (item, index) => keepMost(item, items, `${path}[${index}]`, unknown));
   }
   if (!isObject(value)) return value;
-  return mapProperties(value, path, (name, item, at) => {
+  return mapProperties(value, (name, item) => {
+    const at = below(path, name);
     if (isResource(schema) && ownProperties.has(name)) return pruneOwn(name, item, at, unknown);
     const known = propertyOf(schema, name) ?? valuesOf(schema);
     return known === null ? item : pruneValue(item, known, at, unknown);
   });
-}
-
-function mapItems(
-  items: readonly JsonValue[],
-  change: (item: JsonValue, index: number) => JsonValue,
-): JsonValue {
-  const changed = items.map(change);
-  return changed.every((item, index) => item === items[index]) ? items : changed;
-}
-
-function mapProperties(object: JsonObject, path: string, keep: Keep): JsonValue {
-  const kept: JsonObject = {};
-  let isSame = true;
-  for (const [name, item] of Object.entries(object)) {
-    const value = keep(name, item as JsonValue, below(path, name));
-    if (value !== undefined) setOwn(kept, name, value);
-    isSame &&= value === item;
-  }
-  return isSame ? object : kept;
 }

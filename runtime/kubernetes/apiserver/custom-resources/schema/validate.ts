@@ -15,9 +15,17 @@ import { type Budget, BudgetError, spend, spendFor } from '../../cel/budget.ts';
 import { compilePattern, matchCost, matchesPattern } from '../../cel/functions/regex.ts';
 import { requestCostLimit } from '../../cel/rule.ts';
 import { oldItems, oldProperty } from './correlate.ts';
-import { forbiddenAt, invalidAt, notOneOf, requiredAt, tooLongAt, tooManyAt, within } from './faults.ts';
+import {
+  forbiddenAt,
+  formatGoFloat,
+  invalidAt,
+  notOneOf,
+  requiredAt,
+  tooLongAt,
+  tooManyAt,
+  within,
+} from './faults.ts';
 import { fitsFormat, hasFormat } from './formats.ts';
-import { formatGoFloat } from './go-numbers.ts';
 import { isIntOrString, itemsOf, propertyOf, type Schema, valuesOf } from './schema.ts';
 
 /** The maximum number of errors that are returned. Further errors would not help the client. */
@@ -173,7 +181,7 @@ function* checkItems(
 function* checkEnum(value: JsonValue, schema: Schema, path: string): Generator<FieldError> {
   const { enum: known } = schema;
   if (!isSet(known) || known.length === 0 || (value === null && schema.nullable === true)) return;
-  const isKnown = known.some((one) => isSameJson(one as JsonValue, value));
+  const isKnown = known.some((one) => isSameJson(one, value));
   if (!isKnown) yield notOneOf(path, value, known);
 }
 

@@ -4,7 +4,6 @@
  */
 import type { Store } from '../../../../datastore/store.ts';
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
-import { stringAt } from '../../../api/objects/read-path.ts';
 import type {
   CustomResourceColumnDefinition,
   CustomResourceDefinitionVersion,
@@ -15,7 +14,8 @@ import type { JsonObject } from '../../../api/schemas/protobuf/json-value.ts';
 import type { ApiType, Registry } from '../../../api/schemas/registry.ts';
 import { unknownFields } from '../../../api/schemas/unknown-fields.ts';
 import { ApiError } from '../../../api/status.ts';
-import type { FieldRules, FieldValue } from '../../fields/known-fields.ts';
+import type { FieldRules, FieldValue } from '../../fields/select-fields.ts';
+import { plainFields, rulesWith } from '../../fields/select-fields.ts';
 import { normalizeObject, type ServedKind } from '../../handlers/served-kind.ts';
 import type { Resource } from '../../resources/resource.ts';
 import { ObjectStore } from '../../storage/object-store.ts';
@@ -26,7 +26,7 @@ import type { Schema } from '../schema/schema.ts';
 import { customScale } from './custom-scale.ts';
 import { customStrategy } from './custom-strategy.ts';
 import { firstAt, type JsonPath, readJsonPath } from './json-path.ts';
-import { shapeOfResource } from './managed-shape.ts';
+import { metadataType, shapeOfResource } from './managed-shape.ts';
 
 /**
  * Converts objects to another version.
@@ -122,8 +122,6 @@ function withMetadata(registry: Registry, object: ApiObject): ApiObject {
   return { kind, apiVersion, metadata: known, ...others };
 }
 
-const metadataType = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta';
-
 function unknownMetadata(registry: Registry, object: unknown): readonly string[] {
   const type = registry.type(metadataType) as ApiType;
   const { metadata } = object as { readonly metadata?: unknown };
@@ -150,14 +148,8 @@ function selectableRules(fields: readonly SelectableField[], isNamespaced: boole
     const value: FieldValue = (object) => textOf(firstAt(path, object));
     return [[jsonPath.replace(/^\./, ''), value] as const];
   });
-  const metadata = ['name', ...(isNamespaced ? ['namespace'] : [])].map((name) => {
-    const value: FieldValue = (object) => stringAt(object, 'metadata', name);
-    return [`metadata.${name}`, value] as const;
-  });
-  return {
-    fields: Object.fromEntries([...metadata, ...own]),
-    refusal: (field) => `field label not supported: ${field}`,
-  };
+  const metadata = plainFields('metadata.name', ...(isNamespaced ? ['metadata.namespace'] : []));
+  return rulesWith({ ...metadata, ...Object.fromEntries(own) });
 }
 
 function textOf(value: unknown): string {

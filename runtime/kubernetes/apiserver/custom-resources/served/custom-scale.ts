@@ -14,6 +14,7 @@ import {
 } from '../../../api/schemas/protobuf/json-value.ts';
 import { ApiError, type FieldError, invalid } from '../../../api/status.ts';
 import type { ScaleView } from '../../handlers/served-kind.ts';
+import { makeScale } from '../../kinds/scale.ts';
 import { invalidAt } from '../schema/faults.ts';
 
 const maxReplicas = 2 ** 31 - 1;
@@ -22,24 +23,19 @@ export function customScale(scale: CustomResourceSubresourceScale): ScaleView {
   const { specReplicasPath, statusReplicasPath, labelSelectorPath = '' } = scale;
   return {
     read: (object) => {
-      const { name, namespace, uid, resourceVersion, creationTimestamp } = object.metadata;
-      const known = { name, namespace, uid, resourceVersion, creationTimestamp };
       const replicas = valueAt(object, specReplicasPath);
       const selector = labelSelectorPath === '' ? undefined : valueAt(object, labelSelectorPath);
       if (replicas === undefined) {
         const why = `Internal error occurred: the spec replicas field ${JSON.stringify(specReplicasPath)} does not exist`;
         throw new ApiError('InternalError', why);
       }
-      return {
-        kind: 'Scale',
-        apiVersion: 'autoscaling/v1',
-        metadata: Object.fromEntries(Object.entries(known).filter(([, value]) => value !== undefined)),
-        spec: { replicas: Number(replicas) },
-        status: {
-          replicas: Number(valueAt(object, statusReplicasPath) ?? 0),
-          ...(typeof selector === 'string' && selector !== '' ? { selector } : {}),
-        },
-      };
+      const current = Number(valueAt(object, statusReplicasPath) ?? 0);
+      return makeScale(
+        object,
+        { replicas: Number(replicas) },
+        current,
+        typeof selector === 'string' ? selector : '',
+      );
     },
     write: (object, wanted) => {
       const replicas = Number(objectAt(wanted, 'spec').replicas ?? 0);

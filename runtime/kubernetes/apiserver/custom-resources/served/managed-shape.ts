@@ -22,7 +22,7 @@ const scalar: Shape = { kind: 'leaf', holds: 'scalar' };
 const anything: Shape = { kind: 'leaf', holds: 'any' };
 const deduced: Shape = { kind: 'deduced' };
 
-const metadataType = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta';
+export const metadataType = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta';
 
 /** The shape of a whole object. */
 export function shapeOfResource(registry: Registry, schema: Schema): Shape {

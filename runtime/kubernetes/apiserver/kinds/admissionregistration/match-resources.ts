@@ -3,7 +3,6 @@
  * (pkg/apis/admissionregistration) Pure.
  */
 import type { MatchResources } from '../../../api/schemas/generated/types/api-admissionregistration-v1.ts';
-import type { JsonObject } from '../../../api/schemas/protobuf/json-value.ts';
 import type { FieldError } from '../../../api/status.ts';
 import { required } from '../field-errors.ts';
 import { checkOneOf, inList } from '../meta/field-checks.ts';
@@ -32,7 +31,7 @@ export function checkMatch(match: MatchResources, field: string): FieldError[] {
     ...(['namespaceSelector', 'objectSelector'] as const).flatMap((name) => {
       const selector = match[name];
       if (!selector) return [required(`${field}.${name}`)];
-      return checkLabelSelector(selector as JsonObject, `${field}.${name}`);
+      return checkLabelSelector(selector, `${field}.${name}`);
     }),
     ...inList(resourceRules, `${field}.resourceRules`, checkNamedRule),
     ...inList(excludeResourceRules, `${field}.excludeResourceRules`, checkNamedRule),

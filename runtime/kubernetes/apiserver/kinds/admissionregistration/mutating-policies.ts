@@ -1,5 +1,4 @@
 /** MutatingAdmissionPolicies and their bindings. (pkg/apis/admissionregistration) Pure. */
-import { dnsSubdomain } from '../../../api/objects/name-rules.ts';
 import type {
   MatchResources,
   MutatingAdmissionPolicy,
@@ -12,27 +11,21 @@ import { listOf, type Type } from '../../cel/types.ts';
 import { invalidValue, required } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import { checkFilled, checkFilledOneOf, checkOneOf, inList, when } from '../meta/field-checks.ts';
-import { withChanged, withDefaults } from '../meta/set-defaults.ts';
+import { withChanged } from '../meta/set-defaults.ts';
 import { checkExpression, type ExpressionScope } from './expressions.ts';
 import { setMatchDefaults } from './match-resources.ts';
-import { checkPolicyBasics } from './policies.ts';
+import { checkPolicyBasics, setPolicyDefaults } from './policies.ts';
 import { checkBindingBasics } from './policy-bindings.ts';
 
 const common = {
-  name: dnsSubdomain,
   countsGenerations: true,
-  hasStatus: false,
   needsVersion: true,
   takesPlainFinalizers: true,
 } as const;
 
 export const mutatingAdmissionPolicies = kindStrategy<MutatingAdmissionPolicy>({
   ...common,
-  setDefaults: (object) =>
-    withChanged(object, {
-      spec: (spec) =>
-        withChanged(withDefaults(spec, { failurePolicy: 'Fail' }), { matchConstraints: setMatchDefaults }),
-    }),
+  setDefaults: setPolicyDefaults,
   check: ({ spec = {} }) => {
     const scope = {
       hasParams: Boolean(spec.paramKind),

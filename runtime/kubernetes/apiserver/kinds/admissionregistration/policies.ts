@@ -15,20 +15,23 @@ import type {
 import type { FieldError } from '../../../api/status.ts';
 import { keywords } from '../../cel/keywords.ts';
 import { bool, dyn, string, type Type } from '../../cel/types.ts';
-import { invalidShown, invalidValue, required } from '../field-errors.ts';
+import { invalidValue, required } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import { checkConditions } from '../meta/conditions.ts';
 import {
   checkFilled,
+  checkFilledName,
+  checkName,
+  checkNameOnce,
   checkOneOf,
   checkOptionalOneOf,
   checkUnique,
   inList,
   when,
 } from '../meta/field-checks.ts';
-import { goText } from '../meta/go-syntax.ts';
+import { kindName } from '../meta/names.ts';
 import { withChanged, withDefaults } from '../meta/set-defaults.ts';
-import { keepMetadata } from '../status-metadata.ts';
+import { keepMetadata } from '../metadata-updates.ts';
 import { checkExpression, type ExpressionScope, typeOfExpression } from './expressions.ts';
 import { checkMatchConditions } from './match-conditions.ts';
 import { checkMatch, setMatchDefaults } from './match-resources.ts';
@@ -39,17 +42,12 @@ const reasons = ['Forbidden', 'Invalid', 'RequestEntityTooLarge', 'Unauthorized'
 const identifier = /^[_a-zA-Z][_a-zA-Z0-9]*$/;
 
 export const validatingAdmissionPolicies = kindStrategy<ValidatingAdmissionPolicy>({
-  name: dnsSubdomain,
   countsGenerations: true,
   hasStatus: true,
   needsVersion: true,
   resets: { '': ['status'], status: ['metadata', 'spec'] },
   takesPlainFinalizers: true,
-  setDefaults: (object) =>
-    withChanged(object, {
-      spec: (spec) =>
-        withChanged(withDefaults(spec, { failurePolicy: 'Fail' }), { matchConstraints: setMatchDefaults }),
-    }),
+  setDefaults: setPolicyDefaults,
   check: ({ metadata, spec }) => checkSpec(spec ?? {}, metadata?.name ?? ''),
   prepareStatusUpdate: keepMetadata,
   checkStatusUpdate: ({ status }) => [
@@ -64,6 +62,12 @@ export const validatingAdmissionPolicies = kindStrategy<ValidatingAdmissionPolic
     ...checkConditions(status?.conditions, 'status.conditions'),
   ],
 });
+
+export function setPolicyDefaults<T extends Pick<ValidatingAdmissionPolicy, 'spec'>>(policy: T): T {
+  if (!policy.spec) return policy;
+  const spec = withDefaults(policy.spec, { failurePolicy: 'Fail' });
+  return { ...policy, spec: withChanged(spec, { matchConstraints: setMatchDefaults }) };
+}
 
 function checkSpec(spec: ValidatingAdmissionPolicySpec, name: string): FieldError[] {
   const scope = {
@@ -94,13 +98,9 @@ export function checkPolicyBasics(
 }
 
 function checkParamKind({ apiVersion = '', kind = '' }: ParamKind, field: string): FieldError[] {
-  const why = dns1035Label(kind.toLowerCase());
-  const words = `may have mixed case, but should otherwise match: ${why.join(',')}`;
   return [
     ...checkApiVersion(apiVersion, `${field}.apiVersion`),
-    ...(kind === ''
-      ? [required(`${field}.kind`)]
-      : when(why.length > 0, invalidValue(`${field}.kind`, kind, words))),
+    ...checkFilledName(kindName, kind, `${field}.kind`),
   ];
 }
 
@@ -111,13 +111,11 @@ function checkApiVersion(apiVersion: string, field: string): readonly FieldError
     return [invalidValue(field, apiVersion, `unexpected GroupVersion string: ${apiVersion}`)];
   }
   const [group, version] = parts.length === 2 ? (parts as [string, string]) : ['', apiVersion];
-  const ofGroup = group === '' ? [] : dnsSubdomain(group);
-  const ofVersion = dns1035Label(version);
   return [
-    ...when(ofGroup.length > 0, invalidValue(field, group, ofGroup.join(','))),
+    ...(group === '' ? [] : checkNameOnce(dnsSubdomain, group, field)),
     ...(version === ''
       ? [invalidValue(field, apiVersion, 'version must be specified')]
-      : when(ofVersion.length > 0, invalidValue(field, version, ofVersion.join(',')))),
+      : checkNameOnce(dns1035Label, version, field)),
   ];
 }
 
@@ -154,7 +152,7 @@ function checkOutcomes(
   }
   return [
     ...inList(validations, ofValidations, (validation, field) => checkValidation(validation, field, scope)),
-    ...when(annotations.length > maxAuditAnnotations, invalidShown(ofAnnotations, goText(annotations), many)),
+    ...when(annotations.length > maxAuditAnnotations, invalidValue(ofAnnotations, annotations, many)),
     ...inList(annotations, ofAnnotations, (annotation, field) =>
       checkAuditAnnotation(annotation, name, field, scope),
     ),
@@ -196,7 +194,7 @@ function checkAuditAnnotation(
   return [
     ...(name === ''
       ? [invalidValue(`${field}.key`, key, 'requires metadata.name be non-empty')]
-      : labelKey(whole).map((why) => invalidValue(`${field}.key`, whole, why))),
+      : checkName(labelKey, whole, `${field}.key`)),
     ...checkFilled(valueExpression.trim(), at, 'valueExpression is not specified'),
     ...checkExpression(valueExpression, at, scope, [string, { kind: 'null' }]),
     ...when(Buffer.byteLength(valueExpression.trim()) > maxValueExpressionBytes, required(at, long)),

@@ -9,9 +9,8 @@ import type {
   ValidatingAdmissionPolicyBinding,
   ValidatingAdmissionPolicyBindingSpec,
 } from '../../../api/schemas/generated/types/api-admissionregistration-v1.ts';
-import type { JsonObject } from '../../../api/schemas/protobuf/json-value.ts';
 import type { FieldError } from '../../../api/status.ts';
-import { forbiddenField, invalidShown, required } from '../field-errors.ts';
+import { forbiddenField, invalidValue, required } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import {
   checkFilledName,
@@ -22,7 +21,6 @@ import {
   inList,
   when,
 } from '../meta/field-checks.ts';
-import { goText } from '../meta/go-syntax.ts';
 import { checkLabelSelector } from '../meta/label-selector.ts';
 import { withChanged } from '../meta/set-defaults.ts';
 import { checkMatch, setMatchDefaults } from './match-resources.ts';
@@ -30,9 +28,7 @@ import { checkMatch, setMatchDefaults } from './match-resources.ts';
 const actions = ['Audit', 'Deny', 'Warn'];
 
 export const validatingAdmissionPolicyBindings = kindStrategy<ValidatingAdmissionPolicyBinding>({
-  name: dnsSubdomain,
   countsGenerations: true,
-  hasStatus: false,
   needsVersion: true,
   takesPlainFinalizers: true,
   setDefaults: (object) =>
@@ -56,11 +52,10 @@ export function checkBindingBasics(spec: ValidatingAdmissionPolicyBindingSpec): 
 function checkActions(given: readonly string[], field: string): FieldError[] {
   const both =
     'must not contain both Deny and Warn (repeating the same validation failure information in the API response and headers serves no purpose)';
-  const shown = goText(given);
   return [
     ...inList(given, field, (action, at) => checkOneOf(action, at, actions)),
     ...checkUnique(given, field, (action) => action),
-    ...when(given.includes('Deny') && given.includes('Warn'), invalidShown(field, shown, both)),
+    ...when(given.includes('Deny') && given.includes('Warn'), invalidValue(field, given, both)),
     ...when(given.length === 0, required(field, 'at least one validation action is required')),
   ];
 }
@@ -72,7 +67,7 @@ function checkParamRef(ref: ParamRef, field: string): FieldError[] {
   return [
     ...(name === '' ? [] : checkName(pathSegment, name, `${field}.name`)),
     ...when(isBoth, forbiddenField(`${field}.name`, both)),
-    ...checkLabelSelector(selector as JsonObject | undefined, `${field}.selector`),
+    ...checkLabelSelector(selector, `${field}.selector`),
     ...when(isBoth, forbiddenField(`${field}.selector`, both)),
     ...when(name === '' && !selector, required(field, 'one of name or selector must be specified')),
     ...checkFilledOneOf(parameterNotFoundAction, `${field}.parameterNotFoundAction`, ['Deny', 'Allow']),

@@ -8,16 +8,16 @@ import type {
   RuleWithOperations,
 } from '../../../api/schemas/generated/types/api-admissionregistration-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
-import { invalidShown, invalidValue, required } from '../field-errors.ts';
+import { invalidValue, required } from '../field-errors.ts';
 import {
   checkName,
   checkOneOf,
   checkOptionalOneOf,
+  checkStar,
   checkUnique,
   inList,
   when,
 } from '../meta/field-checks.ts';
-import { goText } from '../meta/go-syntax.ts';
 
 const operations = ['*', 'CONNECT', 'CREATE', 'DELETE', 'UPDATE'];
 const scopes = ['*', 'Cluster', 'Namespaced'];
@@ -37,12 +37,11 @@ export function checkNamedRule(rule: NamedRuleWithOperations, field: string): Fi
 
 export function checkRule(rule: RuleWithOperations, field: string): FieldError[] {
   const [asked, apiVersions] = [rule.operations ?? [], rule.apiVersions ?? []];
-  const ofOperations = goText(asked);
   return [
-    ...checkStar(asked, `${field}.operations`, 'operations', ofOperations),
+    ...checkFilledStar(asked, `${field}.operations`, 'operations'),
     ...inList(asked, `${field}.operations`, (operation, at) => checkOneOf(operation, at, operations)),
-    ...checkStar(rule.apiGroups ?? [], `${field}.apiGroups`, 'API groups'),
-    ...checkStar(apiVersions, `${field}.apiVersions`, 'API versions'),
+    ...checkFilledStar(rule.apiGroups ?? [], `${field}.apiGroups`, 'API groups'),
+    ...checkFilledStar(apiVersions, `${field}.apiVersions`, 'API versions'),
     ...inList(apiVersions, `${field}.apiVersions`, (version, at) => when(version === '', required(at))),
     ...checkResources(rule.resources ?? [], `${field}.resources`),
     ...checkOptionalOneOf(rule.scope, `${field}.scope`, scopes),
@@ -50,15 +49,8 @@ export function checkRule(rule: RuleWithOperations, field: string): FieldError[]
 }
 
 /** Checks that the list is not empty, and that `*` is not combined with other items. */
-function checkStar(
-  list: readonly string[],
-  field: string,
-  what: string,
-  shown = goText(list),
-): readonly FieldError[] {
-  if (list.length === 0) return [required(field)];
-  const why = `if '*' is present, must not specify other ${what}`;
-  return when(list.length > 1 && list.includes('*'), invalidShown(field, shown, why));
+function checkFilledStar(list: readonly string[], field: string, what: string): readonly FieldError[] {
+  return list.length === 0 ? [required(field)] : checkStar(list, field, what);
 }
 
 function checkResources(resources: readonly string[], field: string): FieldError[] {
@@ -69,7 +61,6 @@ function checkResources(resources: readonly string[], field: string): FieldError
   const hasOther = plain.length > 0 && plain.at(-1) !== '*';
   const all = "if '*/*' is present, must not specify other resources";
   const some = "if '*' is present, must not specify other resources without subresources";
-  const shown = goText(resources);
   const before = new Set<string>();
   return [
     ...when(resources.length === 0, required(field)),
@@ -81,8 +72,8 @@ function checkResources(resources: readonly string[], field: string): FieldError
         invalidValue(at, resource, `if '${cover}' is present, must not specify ${resource}`),
       );
     }),
-    ...when(resources.length > 1 && wide.includes('*/*'), invalidShown(field, shown, all)),
-    ...when(plain.includes('*') && hasOther, invalidShown(field, shown, some)),
+    ...when(resources.length > 1 && wide.includes('*/*'), invalidValue(field, resources, all)),
+    ...when(plain.includes('*') && hasOther, invalidValue(field, resources, some)),
   ];
 }
 

@@ -2,16 +2,17 @@
  * Checks the address of a webhook: a URL, or a service of the cluster.
  * (k8s.io/apiserver/pkg/util/webhook/validation.go) Pure.
  */
-import { dnsSubdomain } from '../../../api/objects/name-rules.ts';
+import { dns1035Label, dnsSubdomain } from '../../../api/objects/name-rules.ts';
 import type {
   ServiceReference,
   WebhookClientConfig,
 } from '../../../api/schemas/generated/types/api-admissionregistration-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
 import { invalidValue, required } from '../field-errors.ts';
-import { checkFilled, when } from '../meta/field-checks.ts';
+import { checkFilled, checkName, inList, repeatTest, when } from '../meta/field-checks.ts';
 
 const httpsPort = 443;
+const reviewVersions = ['v1', 'v1beta1'];
 const form = '; desired format: https://host[/path]';
 const urlPattern = /^(?:([A-Za-z][A-Za-z0-9+.-]*):)?(?:\/\/([^/?#]*))?([^?#]*)(?:\?([^#]*))?(?:#(.*))?$/s;
 
@@ -24,6 +25,27 @@ export function checkClient({ url, service }: WebhookClientConfig, field: string
   const hasUrl = url !== undefined && url !== null;
   if (hasUrl === Boolean(service)) return [required(field, 'exactly one of url or service is required')];
   return hasUrl ? checkUrl(url, `${field}.url`) : checkService(service!, `${field}.service`);
+}
+
+/** @param whyRequired the message for an empty list */
+export function checkReviewVersions(
+  versions: readonly string[],
+  field: string,
+  whyRequired = '',
+): FieldError[] {
+  if (versions.length === 0) return [required(field, whyRequired)];
+  const repeats = repeatTest();
+  return [
+    ...inList(versions, field, (version, at) =>
+      repeats(version)
+        ? [invalidValue(at, version, 'duplicate version')]
+        : checkName(dns1035Label, version, at),
+    ),
+    ...when(
+      !versions.some((version) => reviewVersions.includes(version)),
+      invalidValue(field, versions, `must include at least one of ${reviewVersions.join(', ')}`),
+    ),
+  ];
 }
 
 function checkUrl(url: string, field: string): readonly FieldError[] {
@@ -46,14 +68,17 @@ function checkUrl(url: string, field: string): readonly FieldError[] {
 }
 
 function checkService({ namespace, name, path, port = 0 }: ServiceReference, field: string): FieldError[] {
-  const isPort = port >= 1 && port <= 65_535;
-  const words = 'port is not valid: must be between 1 and 65535, inclusive';
   return [
     ...checkFilled(name, `${field}.name`, 'service name is required'),
     ...checkFilled(namespace, `${field}.namespace`, 'service namespace is required'),
-    ...when(!isPort, invalidValue(`${field}.port`, port, words)),
+    ...checkServicePort(port, `${field}.port`),
     ...(typeof path === 'string' ? checkPath(path, `${field}.path`) : []),
   ];
+}
+
+export function checkServicePort(port: number, field: string): FieldError[] {
+  const why = 'port is not valid: must be between 1 and 65535, inclusive';
+  return when(port < 1 || port > 65_535, invalidValue(field, port, why));
 }
 
 function checkPath(path: string, field: string): FieldError[] {

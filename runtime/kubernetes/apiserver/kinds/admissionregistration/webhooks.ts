@@ -1,34 +1,28 @@
 /** Configurations of admission webhooks. (pkg/apis/admissionregistration) Pure. */
-import { dns1035Label, dnsSubdomain } from '../../../api/objects/name-rules.ts';
 import type {
   MutatingWebhook,
   MutatingWebhookConfiguration,
   ValidatingWebhookConfiguration,
 } from '../../../api/schemas/generated/types/api-admissionregistration-v1.ts';
-import type { JsonObject } from '../../../api/schemas/protobuf/json-value.ts';
 import type { FieldError } from '../../../api/status.ts';
-import { duplicate, invalidShown, invalidValue, notSupported, required } from '../field-errors.ts';
+import { duplicate, invalidValue, notSupported, required } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import { checkQualifiedName } from '../meta/domain-names.ts';
-import { checkName, checkOptionalOneOf, inList, repeatedIndexes, when } from '../meta/field-checks.ts';
-import { goText } from '../meta/go-syntax.ts';
+import { checkOptionalOneOf, inList, repeatTest, when } from '../meta/field-checks.ts';
 import { checkLabelSelector } from '../meta/label-selector.ts';
 import { each, withChanged, withDefaults } from '../meta/set-defaults.ts';
 import { checkMatchConditions } from './match-conditions.ts';
 import { checkRule, setRuleDefaults } from './rules.ts';
-import { checkClient, setClientDefaults } from './webhook-client.ts';
+import { checkClient, checkReviewVersions, setClientDefaults } from './webhook-client.ts';
 
 /** A mutating webhook has all fields of a validating one, and `reinvocationPolicy`. */
 type Webhook = MutatingWebhook;
 
 const flags = {
-  name: dnsSubdomain,
   countsGenerations: true,
-  hasStatus: false,
   needsVersion: true,
   takesPlainFinalizers: true,
 } as const;
-const reviewVersions = ['v1', 'v1beta1'];
 const sideEffectClasses = ['None', 'NoneOnDryRun'];
 const defaultTimeoutSeconds = 10;
 
@@ -61,11 +55,15 @@ function setDefaults<T extends Webhook>(webhook: T): T {
 }
 
 function checkWebhooks(webhooks: readonly Webhook[] | undefined): FieldError[] {
-  const repeated = repeatedIndexes((webhooks ?? []).map(({ name }) => name ?? ''));
-  return inList(webhooks, 'webhooks', (webhook, field, index) => [
+  const repeats = repeatTest();
+  return inList(webhooks, 'webhooks', (webhook, field) => [
     ...checkWebhook(webhook, field),
-    ...checkReviewVersions(webhook.admissionReviewVersions ?? [], `${field}.admissionReviewVersions`),
-    ...when(repeated.has(index) && webhook.name !== '', duplicate(`${field}.name`, webhook.name)),
+    ...checkReviewVersions(
+      webhook.admissionReviewVersions ?? [],
+      `${field}.admissionReviewVersions`,
+      'must specify one of v1, v1beta1',
+    ),
+    ...when(repeats(webhook.name ?? '') && webhook.name !== '', duplicate(`${field}.name`, webhook.name)),
   ]);
 }
 
@@ -73,7 +71,6 @@ function checkWebhook(webhook: Webhook, field: string): FieldError[] {
   const { failurePolicy, matchPolicy, reinvocationPolicy, timeoutSeconds: seconds } = webhook;
   const isLong = typeof seconds === 'number' && (seconds > 30 || seconds < 1);
   const words = 'the timeout value must be between 1 and 30 seconds';
-  const { namespaceSelector, objectSelector } = webhook as unknown as JsonObject;
   return [
     ...checkQualifiedName(webhook.name ?? '', `${field}.name`),
     ...inList(webhook.rules, `${field}.rules`, checkRule),
@@ -81,8 +78,8 @@ function checkWebhook(webhook: Webhook, field: string): FieldError[] {
     ...checkOptionalOneOf(matchPolicy, `${field}.matchPolicy`, ['Equivalent', 'Exact']),
     ...checkSideEffects(webhook.sideEffects, `${field}.sideEffects`),
     ...when(isLong, invalidValue(`${field}.timeoutSeconds`, seconds, words)),
-    ...checkLabelSelector(namespaceSelector as JsonObject | undefined, `${field}.namespaceSelector`),
-    ...checkLabelSelector(objectSelector as JsonObject | undefined, `${field}.objectSelector`),
+    ...checkLabelSelector(webhook.namespaceSelector, `${field}.namespaceSelector`),
+    ...checkLabelSelector(webhook.objectSelector, `${field}.objectSelector`),
     ...checkOptionalOneOf(reinvocationPolicy, `${field}.reinvocationPolicy`, ['IfNeeded', 'Never']),
     ...checkClient(webhook.clientConfig ?? {}, `${field}.clientConfig`),
     ...checkMatchConditions(webhook.matchConditions, `${field}.matchConditions`, { hasParams: false }),
@@ -97,21 +94,4 @@ function checkSideEffects(effects: string | undefined | null, field: string): re
     return [required(field, `must specify one of ${sideEffectClasses.join(', ')}`)];
   }
   return when(!sideEffectClasses.includes(effects), notSupported(field, effects, sideEffectClasses));
-}
-
-function checkReviewVersions(versions: readonly string[], field: string): FieldError[] {
-  const list = reviewVersions.join(', ');
-  if (versions.length === 0) return [required(field, `must specify one of ${list}`)];
-  const repeated = repeatedIndexes(versions);
-  return [
-    ...inList(versions, field, (version, at, index) =>
-      repeated.has(index)
-        ? [invalidValue(at, version, 'duplicate version')]
-        : checkName(dns1035Label, version, at),
-    ),
-    ...when(
-      !versions.some((version) => reviewVersions.includes(version)),
-      invalidShown(field, goText(versions), `must include at least one of ${list}`),
-    ),
-  ];
 }

@@ -1,15 +1,12 @@
 /** Checks `spec.conversion`, which says how custom resources are converted between versions. Pure. */
-import { dns1035Label } from '../../../api/objects/name-rules.ts';
 import type {
   CustomResourceConversion,
   WebhookConversion,
 } from '../../../api/schemas/generated/types/apiextensions-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
-import { checkClient } from '../admissionregistration/webhook-client.ts';
-import { forbiddenField, invalidValue, required } from '../field-errors.ts';
-import { checkFilledOneOf, inList, when } from '../meta/field-checks.ts';
-
-const reviewVersions = ['v1', 'v1beta1'];
+import { checkClient, checkReviewVersions } from '../admissionregistration/webhook-client.ts';
+import { forbiddenField, required } from '../field-errors.ts';
+import { checkFilledOneOf, when } from '../meta/field-checks.ts';
 
 export function checkConversion(conversion: CustomResourceConversion | undefined): readonly FieldError[] {
   if (!conversion) return [];
@@ -34,22 +31,6 @@ function checkWebhook(webhook: WebhookConversion | undefined): readonly FieldErr
   const ofClient = clientConfig
     ? checkClient(clientConfig, client)
     : [required(client, 'required when strategy is set to Webhook')];
-  return [...ofClient, ...checkVersions(webhook?.conversionReviewVersions ?? [])];
-}
-
-function checkVersions(versions: readonly string[]): readonly FieldError[] {
-  const field = 'spec.conversion.conversionReviewVersions';
-  if (versions.length === 0) return [required(field)];
-  const seen = new Set<string>();
-  return [
-    ...inList(versions, field, (version, at) => {
-      if (seen.has(version)) return [invalidValue(at, version, 'duplicate version')];
-      seen.add(version);
-      return dns1035Label(version).map((why) => invalidValue(at, version, why));
-    }),
-    ...when(
-      !versions.some((version) => reviewVersions.includes(version)),
-      invalidValue(field, versions, `must include at least one of ${reviewVersions.join(', ')}`),
-    ),
-  ];
+  const versions = webhook?.conversionReviewVersions ?? [];
+  return [...ofClient, ...checkReviewVersions(versions, 'spec.conversion.conversionReviewVersions')];
 }

@@ -2,8 +2,7 @@
 
 import type { ValidationRule } from '../../../api/schemas/generated/types/apiextensions-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
-import { compileOne } from '../../custom-resources/rules/compile-rules.ts';
-import { costOfRule } from '../../custom-resources/rules/rule-cost.ts';
+import { compileOne, costOfRule } from '../../custom-resources/rules/compile-rules.ts';
 import { maxOccurrencesInRequest } from '../../custom-resources/rules/schema-extent.ts';
 import { typeOfSchema } from '../../custom-resources/rules/schema-type.ts';
 import {
@@ -14,8 +13,8 @@ import {
   type Schema,
   valuesOf,
 } from '../../custom-resources/schema/schema.ts';
-import { forbiddenField, invalidValue, notSupported, required } from '../field-errors.ts';
-import { inList, when } from '../meta/field-checks.ts';
+import { forbiddenField, invalidValue, required } from '../field-errors.ts';
+import { checkOneOf, inList, when } from '../meta/field-checks.ts';
 
 /** @param limitsCost whether the estimated cost of the rules is limited */
 export function checkRules(
@@ -99,12 +98,12 @@ function checkPosition(
   const below = (
     [next, nextValueSchema]: readonly [Schema | null, Schema | null],
     step: string,
-    { breaks, times = 1 }: { readonly breaks: boolean; readonly times?: number | null | undefined },
+    { breaks, times = 1 }: { readonly breaks: boolean; readonly times?: number | bigint | null },
   ) => {
     const at = `${field}.${step}`;
     const uncorrelatable = where.uncorrelatable ?? (breaks ? at : null);
     const isBounded = where.maxOccurrences !== null && times !== null;
-    const maxOccurrences = isBounded ? Number(where.maxOccurrences) * times : null;
+    const maxOccurrences = isBounded ? Number(where.maxOccurrences) * Number(times) : null;
     const within = { isRoot: false, uncorrelatable, maxOccurrences, costs: where.costs };
     return next === null ? [] : checkPosition(next, nextValueSchema, at, within);
   };
@@ -117,17 +116,11 @@ function checkPosition(
     ),
     ...below([itemsOf(ruleSchema), itemsOf(valueSchema)], 'items', {
       breaks: listTypeOf(valueSchema) !== 'map',
-      times:
-        valueSchema.maxItems === undefined || valueSchema.maxItems === null
-          ? null
-          : Number(valueSchema.maxItems),
+      times: valueSchema.maxItems ?? null,
     }),
     ...below([valuesOf(ruleSchema), valuesOf(valueSchema)], 'additionalProperties', {
       breaks: false,
-      times:
-        valueSchema.maxProperties === undefined || valueSchema.maxProperties === null
-          ? null
-          : Number(valueSchema.maxProperties),
+      times: valueSchema.maxProperties ?? null,
     }),
     ...(ruleSchema.allOf ?? []).flatMap((one, index) =>
       checkPosition(one, valueSchema, `${field}.allOf[${index}]`, where),
@@ -135,7 +128,7 @@ function checkPosition(
   ];
 }
 
-const reasons = ['FieldValueInvalid', 'FieldValueForbidden', 'FieldValueRequired', 'FieldValueDuplicate'];
+const reasons = ['FieldValueDuplicate', 'FieldValueForbidden', 'FieldValueInvalid', 'FieldValueRequired'];
 
 function checkRule(
   rule: ValidationRule,
@@ -162,10 +155,7 @@ function checkRule(
       message === '' && breaks.test(text),
       required(`${field}.message`, 'message must be specified if rule contains line breaks'),
     ),
-    ...when(
-      !((rule.reason ?? '') === '' || reasons.includes(rule.reason ?? '')),
-      notSupported(`${field}.reason`, rule.reason, reasons.toSorted()),
-    ),
+    ...(rule.reason ? checkOneOf(rule.reason, `${field}.reason`, reasons) : []),
     ...checkFieldPath(rule.fieldPath ?? '', valueSchema, `${field}.fieldPath`),
   ];
 }

@@ -14,7 +14,7 @@ import {
   valuesOf,
 } from '../../custom-resources/schema/schema.ts';
 import { forbiddenField, invalidValue, notSupported, required } from '../field-errors.ts';
-import { when } from '../meta/field-checks.ts';
+import { checkOneOf, inList, when } from '../meta/field-checks.ts';
 import { checkDefaults } from './check-defaults.ts';
 import { checkRules } from './check-rules.ts';
 import { checkStructure } from './check-structure.ts';
@@ -99,8 +99,7 @@ interface Position {
 
 function checkOne(schema: Schema, field: string, position: Position): readonly FieldError[] {
   const inner = { ...position, isRoot: false };
-  const inList = (all: readonly Schema[] | undefined, name: string): readonly FieldError[] =>
-    (all ?? []).flatMap((one, index) => checkOne(one, `${field}.${name}[${index}]`, inner));
+  const checkInner = (one: Schema, at: string) => checkOne(one, at, inner);
   const items = itemsOf(schema);
   return [
     ...checkSupported(schema, field, position),
@@ -109,9 +108,9 @@ function checkOne(schema: Schema, field: string, position: Position): readonly F
       checkOne(property, `${field}.properties[${name}]`, positionOf(schema, position, name)),
     ),
     ...(schema.not ? checkOne(schema.not, `${field}.not`, inner) : []),
-    ...inList(schema.allOf, 'allOf'),
-    ...inList(schema.oneOf, 'oneOf'),
-    ...inList(schema.anyOf, 'anyOf'),
+    ...(['allOf', 'oneOf', 'anyOf'] as const).flatMap((name) =>
+      inList(schema[name], `${field}.${name}`, checkInner),
+    ),
     ...(items === null ? [] : checkOne(items, `${field}.items`, inner)),
     ...checkExtensions(schema, field),
     ...checkListKeys(schema, field),
@@ -201,18 +200,13 @@ function checkExtensions(schema: Schema, field: string): readonly FieldError[] {
     return when(type !== wanted, invalidValue(`${field}.type`, type, why));
   };
   const keeps = schema['x-kubernetes-preserve-unknown-fields'];
-  const lists = ['atomic', 'set', 'map'];
-  const maps = ['atomic', 'granular'];
   return [
     ...when(keeps === false, invalidValue(at('preserve-unknown-fields'), false, 'must be true or undefined')),
     ...(isSet(mapType) ? ofType('object', 'map-type') : []),
-    ...when(isSet(mapType) && !maps.includes(mapType ?? ''), notSupported(at('map-type'), mapType, maps)),
+    ...(isSet(mapType) ? checkOneOf(mapType, at('map-type'), ['atomic', 'granular']) : []),
     ...(isSet(listType) ? ofType('array', 'list-type') : []),
     ...(listType === 'set' ? checkSetItems(itemsOf(schema), field) : []),
-    ...when(
-      isSet(listType) && !lists.includes(listType ?? ''),
-      notSupported(at('list-type'), listType, lists),
-    ),
+    ...(isSet(listType) ? checkOneOf(listType, at('list-type'), ['atomic', 'set', 'map']) : []),
   ];
 }
 
@@ -269,7 +263,7 @@ function checkKey(items: Schema, key: string, field: string, keys: readonly stri
     const position = `${field}.x-kubernetes-list-map-keys`;
     return [invalidValue(position, keys, 'entries must all be names of item properties')];
   }
-  const hasValue = items.required?.includes(key) === true || isSetDefault(property.default);
+  const hasValue = items.required?.includes(key) === true || (property.default ?? null) !== null;
   const isCompound = property.type === 'array' || property.type === 'object';
   return [
     ...when(
@@ -295,8 +289,4 @@ function checkKey(items: Schema, key: string, field: string, keys: readonly stri
       ),
     ),
   ];
-}
-
-function isSetDefault(value: unknown): boolean {
-  return value !== undefined && value !== null;
 }

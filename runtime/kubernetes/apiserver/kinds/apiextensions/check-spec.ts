@@ -4,6 +4,7 @@
  */
 
 import { dns1035Label, dnsSubdomain } from '../../../api/objects/name-rules.ts';
+import { hasCondition } from '../../../api/objects/object-state.ts';
 import type {
   CustomResourceColumnDefinition,
   CustomResourceDefinition,
@@ -12,11 +13,20 @@ import type {
   CustomResourceDefinitionVersion,
   CustomResourceSubresources,
 } from '../../../api/schemas/generated/types/apiextensions-v1.ts';
-import { isSameJson, type JsonValue } from '../../../api/schemas/protobuf/json-value.ts';
 import type { FieldError } from '../../../api/status.ts';
 import { readJsonPath } from '../../custom-resources/served/json-path.ts';
 import { invalidValue, required } from '../field-errors.ts';
-import { checkFilled, checkFilledOneOf, inList, when } from '../meta/field-checks.ts';
+import {
+  checkFilled,
+  checkFilledOneOf,
+  checkNameOnce,
+  checkOptionalName,
+  checkUnchanged,
+  inList,
+  isSame,
+  when,
+} from '../meta/field-checks.ts';
+import { kindName } from '../meta/names.ts';
 import { checkConversion } from './check-conversion.ts';
 import { checkSchema } from './check-schema.ts';
 import { checkSelectableFields } from './selectable-fields.ts';
@@ -60,8 +70,8 @@ export function checkSpec(
 function checkGroup(group: string): readonly FieldError[] {
   const field = 'spec.group';
   if (group === '') return [required(field)];
-  const words = dnsSubdomain(group);
-  if (words.length > 0) return [invalidValue(field, group, words.join(','))];
+  const errors = checkNameOnce(dnsSubdomain, group, field);
+  if (errors.length > 0) return errors;
   return when(!group.includes('.'), invalidValue(field, group, 'should be a domain with at least one dot'));
 }
 
@@ -75,9 +85,7 @@ function hasSchemaOf(
   { name, schema }: CustomResourceDefinitionVersion,
 ): boolean {
   const before = old?.versions?.find((one) => one.name === name);
-  return (
-    before !== undefined && isSameJson((before.schema ?? null) as JsonValue, (schema ?? null) as JsonValue)
-  );
+  return before !== undefined && isSame(before.schema, schema);
 }
 
 function checkVersion(
@@ -86,12 +94,11 @@ function checkVersion(
   isKnown: boolean,
 ): readonly FieldError[] {
   const { name, schema, subresources, additionalPrinterColumns, deprecated, deprecationWarning } = version;
-  const words = dns1035Label(name);
   const whole = schema?.openAPIV3Schema;
   const hasStatus = (subresources?.status ?? null) !== null;
   const place = `${field}.schema.openAPIV3Schema`;
   return [
-    ...when(words.length > 0, invalidValue(`${field}.name`, name, words.join(','))),
+    ...checkNameOnce(dns1035Label, name, `${field}.name`),
     ...checkDeprecation(deprecated === true, deprecationWarning, `${field}.deprecationWarning`),
     ...(whole
       ? checkSchema(whole, place, { hasStatus, isKnown })
@@ -125,20 +132,12 @@ function checkDeprecation(
 
 export function checkNames(names: CustomResourceDefinitionNames, field: string): readonly FieldError[] {
   const { plural = '', singular = '', kind = '', listKind = '', shortNames, categories } = names ?? {};
-  const plain = (name: string, at: string): readonly FieldError[] => {
-    const words = name === '' ? [] : dns1035Label(name);
-    return when(words.length > 0, invalidValue(at, name, words.join(',')));
-  };
-  const mixed = (name: string, at: string): readonly FieldError[] => {
-    const words = name === '' ? [] : dns1035Label(name.toLowerCase());
-    const why = `may have mixed case, but should otherwise match: ${words.join(',')}`;
-    return when(words.length > 0, invalidValue(at, name, why));
-  };
+  const plain = (name: string, at: string) => (name === '' ? [] : checkNameOnce(dns1035Label, name, at));
   return [
     ...plain(plural, `${field}.plural`),
     ...plain(singular, `${field}.singular`),
-    ...mixed(kind, `${field}.kind`),
-    ...mixed(listKind, `${field}.listKind`),
+    ...checkOptionalName(kindName, kind, `${field}.kind`),
+    ...checkOptionalName(kindName, listKind, `${field}.listKind`),
     ...inList(shortNames, `${field}.shortNames`, plain),
     ...when(
       kind !== '' && kind === listKind,
@@ -212,20 +211,14 @@ export function checkImmutable(
   next: CustomResourceDefinition,
   old: CustomResourceDefinition,
 ): readonly FieldError[] {
-  const isEstablished = old.status?.conditions?.some(
-    ({ type, status }) => type === 'Established' && status === 'True',
-  );
-  const same = (field: string, value: string, before: string): readonly FieldError[] =>
-    when(value !== before, invalidValue(field, value, 'field is immutable'));
   const [spec, was] = [next.spec, old.spec];
   return [
-    ...(isEstablished === true
-      ? [
-          ...same('spec.scope', spec.scope, was.scope),
-          ...same('spec.names.kind', spec.names.kind, was.names.kind),
-        ]
-      : []),
-    ...same('spec.group', spec.group, was.group),
-    ...same('spec.names.plural', spec.names.plural, was.names.plural),
+    ...when(
+      hasCondition(old, 'Established'),
+      ...checkUnchanged(spec.scope, was.scope, 'spec.scope'),
+      ...checkUnchanged(spec.names.kind, was.names.kind, 'spec.names.kind'),
+    ),
+    ...checkUnchanged(spec.group, was.group, 'spec.group'),
+    ...checkUnchanged(spec.names.plural, was.names.plural, 'spec.names.plural'),
   ];
 }

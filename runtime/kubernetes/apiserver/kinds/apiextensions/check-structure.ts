@@ -117,8 +117,8 @@ const intOrString: JsonValue = [{ type: 'integer' }, { type: 'string' }];
  * uses neither.
  */
 function intOrStringPatternOf({ anyOf, allOf }: Schema): 'anyOf' | 'allOf' | null {
-  if (isSameJson((anyOf ?? []) as unknown as JsonValue, intOrString)) return 'anyOf';
-  return isSameJson((allOf?.[0]?.anyOf ?? []) as unknown as JsonValue, intOrString) ? 'allOf' : null;
+  if (isSameJson(anyOf ?? [], intOrString)) return 'anyOf';
+  return isSameJson(allOf?.[0]?.anyOf ?? [], intOrString) ? 'allOf' : null;
 }
 
 function checkLimits(schema: Schema, field: string, skips: 'anyOf' | 'allOf' | null): readonly FieldError[] {
@@ -182,16 +182,15 @@ function checkLimit(limit: Schema, field: string, skips: 'anyOf' | null): readon
 
 /**
  * Checks that each field inside `allOf`, `anyOf`, `oneOf` and `not` is also defined outside them.
- * @param place the definition of the field; null if there is none
+ * @param place the definition of the field
  * @param limitPath the path of `limit`, for the error
  */
 function checkComplete(
   limit: Schema,
-  place: Schema | null,
+  place: Schema,
   field: string,
   limitPath: string,
 ): readonly FieldError[] {
-  if (place === null) return [required(field, `because it is defined in ${limitPath}`)];
   const { anyOf, allOf, oneOf, not } = limit;
   const all = (limits: readonly Schema[] | undefined, name: string): readonly FieldError[] =>
     (limits ?? []).flatMap((one, index) => checkWithin(one, place, field, `${limitPath}.${name}[${index}]`));

@@ -2,8 +2,6 @@
  * Definitions of custom resources. (k8s.io/apiextensions-apiserver/pkg/registry/customresourcedefinition)
  * Pure.
  */
-import { dnsSubdomain } from '../../../api/objects/name-rules.ts';
-import type { ApiObject } from '../../../api/objects/object-bytes.ts';
 import type {
   CustomResourceDefinition,
   CustomResourceDefinitionNames,
@@ -11,41 +9,43 @@ import type {
 } from '../../../api/schemas/generated/types/apiextensions-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
 import { approvalAnnotation, approvalOf } from '../../custom-resources/api-approval.ts';
-import { asDefinition, storedVersionOf } from '../../custom-resources/definition.ts';
+import { storedVersionOf } from '../../custom-resources/definition.ts';
 import { cleanupFinalizer, withCondition } from '../../custom-resources/plan-definition.ts';
 import { isKnownFormat } from '../../custom-resources/schema/formats.ts';
 import { type Schema, schemasWithin } from '../../custom-resources/schema/schema.ts';
-import type { Strategy } from '../../handlers/served-kind.ts';
 import { setClientDefaults } from '../admissionregistration/webhook-client.ts';
 import { invalidValue, required } from '../field-errors.ts';
+import { kindStrategy } from '../kind.ts';
 import { when } from '../meta/field-checks.ts';
+import { withChanged } from '../meta/set-defaults.ts';
 import { checkImmutable, checkNames, checkSpec } from './check-spec.ts';
 
-export const customResourceDefinitionStrategy: Strategy = {
-  name: dnsSubdomain,
+export const customResourceDefinitionStrategy = kindStrategy<CustomResourceDefinition>({
   countsGenerations: true,
   hasStatus: true,
   needsVersion: true,
   resets: { '': ['status'], status: ['metadata', 'spec'] },
   takesPlainFinalizers: true,
-  setDefaults: (object) =>
-    changed(object, (definition) => ({ ...definition, spec: filledSpec(definition.spec) })),
-  prepareCreate: (object) => changed(object, withStoredVersion),
-  prepareUpdate: (next) => changed(next, withStoredVersion),
-  checkCreate: (object) => check(asDefinition(object), null),
-  checkUpdate: (next, old) => check(asDefinition(next), asDefinition(old)),
-  checkStatusUpdate: (next) => checkStatus(asDefinition(next)),
+  setDefaults: (definition) => ({ ...definition, spec: filledSpec(definition.spec) }),
+  prepareCreate: withStoredVersion,
+  prepareUpdate: withStoredVersion,
+  checkCreate: (object) => check(object, null),
+  checkUpdate: check,
+  checkStatusUpdate: checkStatus,
   warn: warnOfFormats,
   // True until the definition is marked as deleted. So a delete request only marks the definition.
   // `markDeleted` then adds a finalizer, which keeps the definition until its custom resources are deleted.
-  isHeld: ({ metadata }) => (metadata.deletionTimestamp ?? null) === null,
-  markDeleted: (object) => changed(object, markedDeleted),
-};
+  isHeld: ({ metadata }) => (metadata?.deletionTimestamp ?? null) === null,
+  markDeleted: markedDeleted,
+});
 
 /** Clients limit the size of headers. */
 const maxWarnings = 20;
 
-function warnOfFormats(next: ApiObject, old: ApiObject | null): readonly string[] {
+function warnOfFormats(
+  next: CustomResourceDefinition,
+  old: CustomResourceDefinition | null,
+): readonly string[] {
   const before = unknownFormats(old);
   const added = [...unknownFormats(next)].filter((format) => !before.has(format));
   return added
@@ -53,22 +53,12 @@ function warnOfFormats(next: ApiObject, old: ApiObject | null): readonly string[
     .map((format) => `unrecognized format ${JSON.stringify(format.slice(0, 100))}`);
 }
 
-function unknownFormats(object: ApiObject | null): Set<string> {
+function unknownFormats(object: CustomResourceDefinition | null): Set<string> {
   const find = (schema: Schema): readonly string[] => [
     ...(schema.format && !isKnownFormat(schema.format, schema.type) ? [schema.format] : []),
     ...schemasWithin(schema).flatMap(find),
   ];
-  return new Set(
-    object &&
-      asDefinition(object).spec.versions?.flatMap(({ schema }) => find(schema?.openAPIV3Schema ?? {})),
-  );
-}
-
-function changed(
-  object: ApiObject,
-  change: (definition: CustomResourceDefinition) => CustomResourceDefinition,
-): ApiObject {
-  return change(asDefinition(object)) as unknown as ApiObject;
+  return new Set(object?.spec.versions?.flatMap(({ schema }) => find(schema?.openAPIV3Schema ?? {})));
 }
 
 function filledSpec(spec: CustomResourceDefinitionSpec): CustomResourceDefinitionSpec {
@@ -79,16 +69,10 @@ function filledSpec(spec: CustomResourceDefinitionSpec): CustomResourceDefinitio
     singular: singular === '' ? kind.toLowerCase() : singular,
     listKind: listKind === '' && kind !== '' ? `${kind}List` : listKind,
   };
-  return { ...spec, names: filled, conversion: conversion ? withPort(conversion) : { strategy: 'None' } };
-}
-
-function withPort(
-  conversion: NonNullable<CustomResourceDefinitionSpec['conversion']>,
-): NonNullable<CustomResourceDefinitionSpec['conversion']> {
-  const { webhook } = conversion;
-  const client = webhook?.clientConfig;
-  if (!webhook || !client) return conversion;
-  return { ...conversion, webhook: { ...webhook, clientConfig: setClientDefaults(client) } };
+  const withPort = withChanged(conversion ?? { strategy: 'None' }, {
+    webhook: (webhook) => withChanged(webhook, { clientConfig: setClientDefaults }),
+  });
+  return { ...spec, names: filled, conversion: withPort };
 }
 
 /**

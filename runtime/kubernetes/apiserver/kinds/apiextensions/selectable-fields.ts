@@ -7,7 +7,7 @@ import type { CustomResourceDefinitionVersion } from '../../../api/schemas/gener
 import type { FieldError } from '../../../api/status.ts';
 import { itemsOf, propertyOf, type Schema } from '../../custom-resources/schema/schema.ts';
 import { duplicate, invalidValue, required, tooMany } from '../field-errors.ts';
-import { inList, when } from '../meta/field-checks.ts';
+import { inList, repeatTest, when } from '../meta/field-checks.ts';
 
 const maxSelectableFields = 8;
 const scalarTypes: ReadonlySet<string> = new Set(['string', 'boolean', 'integer']);
@@ -18,14 +18,13 @@ export function checkSelectableFields(
 ): readonly FieldError[] {
   const fields = selectableFields ?? [];
   if (fields.length === 0) return [];
-  const seen = new Set<string>();
+  const repeats = repeatTest();
   return [
     ...when(fields.length > maxSelectableFields, tooMany(field, fields.length, maxSelectableFields)),
     ...inList(fields, field, ({ jsonPath = '' }, at) => {
       const place = `${at}.jsonPath`;
       if (jsonPath === '') return [required(place)];
-      if (seen.has(jsonPath)) return [duplicate(place, jsonPath)];
-      seen.add(jsonPath);
+      if (repeats(jsonPath)) return [duplicate(place, jsonPath)];
       return checkFieldPath(jsonPath, schema?.openAPIV3Schema ?? {}, place);
     }),
   ];

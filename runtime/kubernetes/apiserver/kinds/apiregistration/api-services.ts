@@ -5,11 +5,12 @@
 import { dns1035Label, dnsSubdomain, pathSegment } from '../../../api/objects/name-rules.ts';
 import type { APIService, APIServiceSpec } from '../../../api/schemas/generated/types/apiregistration-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
+import { checkServicePort } from '../admissionregistration/webhook-client.ts';
 import { invalidValue, required } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
-import { checkFilled, checkName, checkOneOf, inList, when } from '../meta/field-checks.ts';
+import { checkFilled, checkName, checkOneOf, checkOptionalName, inList, when } from '../meta/field-checks.ts';
 import { withChanged } from '../meta/set-defaults.ts';
-import { keepMetadata } from '../status-metadata.ts';
+import { keepMetadata } from '../metadata-updates.ts';
 
 const httpsPort = 443;
 const maxGroupPriority = 20_000;
@@ -17,7 +18,6 @@ const maxVersionPriority = 1000;
 
 export const apiServices = kindStrategy<APIService>({
   name: pathSegment,
-  countsGenerations: false,
   hasStatus: true,
   needsVersion: true,
   resets: { '': ['status'], status: ['metadata', 'spec'] },
@@ -65,7 +65,7 @@ function checkSpec(spec: APIServiceSpec): FieldError[] {
   const within = (value: number, most: number): boolean => value > 0 && value <= most;
   return [
     ...when(group === '' && version !== 'v1', required('spec.group', legacy)),
-    ...(group === '' ? [] : checkName(dnsSubdomain, group, 'spec.group')),
+    ...checkOptionalName(dnsSubdomain, group, 'spec.group'),
     ...checkName(dns1035Label, version, 'spec.version'),
     ...when(
       !within(groupPriorityMinimum, maxGroupPriority),
@@ -99,13 +99,11 @@ function checkLocal({ caBundle = '', insecureSkipTLSVerify }: APIServiceSpec): F
 
 function checkRemote({ service, caBundle = '', insecureSkipTLSVerify }: APIServiceSpec): FieldError[] {
   const { namespace, name, port = 0 } = service ?? {};
-  const isPort = port >= 1 && port <= 65_535;
-  const words = 'port is not valid: must be between 1 and 65535, inclusive';
   const contradicts = insecureSkipTLSVerify === true && caBundle !== '';
   return [
     ...checkFilled(namespace, 'spec.service.namespace'),
     ...checkFilled(name, 'spec.service.name'),
-    ...when(!isPort, invalidValue('spec.service.port', port, words)),
+    ...checkServicePort(port, 'spec.service.port'),
     ...when(
       contradicts,
       invalidValue('spec.insecureSkipTLSVerify', true, 'may not be true if caBundle is present'),

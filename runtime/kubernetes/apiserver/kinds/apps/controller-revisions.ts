@@ -1,14 +1,10 @@
 /** Controller revisions. (pkg/apis/apps, pkg/registry/apps/controllerrevision) Pure. */
-import { dnsSubdomain } from '../../../api/objects/name-rules.ts';
 import type { ControllerRevision } from '../../../api/schemas/generated/types/api-apps-v1.ts';
 import { required } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import { checkNotNegative, checkUnchanged, when } from '../meta/field-checks.ts';
 
 export const controllerRevisions = kindStrategy<ControllerRevision>({
-  name: dnsSubdomain,
-  countsGenerations: false,
-  hasStatus: false,
   check: ({ data, revision }) => [
     ...when(data === undefined || data === null, required('data', 'data is mandatory')),
     ...checkNotNegative(revision, 'revision'),

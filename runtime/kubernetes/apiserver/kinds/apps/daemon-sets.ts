@@ -1,17 +1,16 @@
 /** Daemon sets. (pkg/apis/apps, pkg/registry/apps/daemonset) Pure. */
-import { dnsSubdomain } from '../../../api/objects/name-rules.ts';
 import type {
   DaemonSet,
   DaemonSetSpec,
   DaemonSetUpdateStrategy,
   RollingUpdateDaemonSet,
 } from '../../../api/schemas/generated/types/api-apps-v1.ts';
-import type { JsonObject } from '../../../api/schemas/protobuf/json-value.ts';
 import type { FieldError } from '../../../api/status.ts';
-import { invalidShown, required } from '../field-errors.ts';
+import { checkPodTemplate, setPodTemplateDefaults } from '../core/pod-template.ts';
+import { invalidValue, notSupportedGo, required } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
-import { checkAllNotNegative, isSame, when } from '../meta/field-checks.ts';
-import { goStruct, goText, notSupportedGo } from '../meta/go-syntax.ts';
+import { checkAllNotNegative, checkUnchanged, isSame, when } from '../meta/field-checks.ts';
+import { goStruct } from '../meta/go-syntax.ts';
 import { amountOf, checkAtMost100Percent, checkIntOrPercent } from '../meta/int-or-percent.ts';
 import { checkLabelSelector } from '../meta/label-selector.ts';
 import { isEmptySelector, selects } from '../meta/selection.ts';
@@ -19,16 +18,13 @@ import { withChanged, withDefaults } from '../meta/set-defaults.ts';
 import { checkCollisions } from './replica-status.ts';
 import {
   checkRunsForever,
-  checkSelectorKept,
   checkSharedDisks,
-  checkTemplate,
   labelsError,
-  setTemplateDefaults,
+  setStrategyDefaults,
   warnOfTemplate,
 } from './templates.ts';
 
 export const daemonSets = kindStrategy<DaemonSet>({
-  name: dnsSubdomain,
   countsGenerations: true,
   hasStatus: true,
   setDefaults: (object) => withChanged(object, { spec: setSpecDefaults }),
@@ -38,7 +34,7 @@ export const daemonSets = kindStrategy<DaemonSet>({
     return withTemplateGeneration(next, templateGenerationOf(old) + (isChanged ? 1 : 0));
   },
   check: ({ spec }) => (spec ? checkSpec(spec) : []),
-  checkUpdate: (next, old) => checkSelectorKept(next.spec, old.spec),
+  checkUpdate: (next, old) => checkUnchanged(next.spec?.selector, old.spec?.selector, 'spec.selector'),
   checkStatusUpdate: (next, old) => [
     ...checkAllNotNegative(
       next.status,
@@ -77,30 +73,22 @@ function withTemplateGeneration(object: DaemonSet, generation: number): DaemonSe
 
 function setSpecDefaults(spec: DaemonSetSpec): DaemonSetSpec {
   const filled = withDefaults<DaemonSetSpec>(
-    { ...spec, updateStrategy: setStrategyDefaults(spec.updateStrategy ?? {}) },
+    { ...spec, updateStrategy: setStrategyDefaults(spec.updateStrategy, { maxUnavailable: 1, maxSurge: 0 }) },
     { revisionHistoryLimit: 10 },
   );
-  return withChanged(filled, { template: setTemplateDefaults });
-}
-
-function setStrategyDefaults(strategy: DaemonSetUpdateStrategy): DaemonSetUpdateStrategy {
-  const filled = withDefaults(strategy, { type: 'RollingUpdate' });
-  if (filled.type !== 'RollingUpdate') return filled;
-  const { maxUnavailable, maxSurge, ...others } = filled.rollingUpdate ?? {};
-  const rollingUpdate = { ...others, maxUnavailable: maxUnavailable ?? 1, maxSurge: maxSurge ?? 0 };
-  return { ...filled, rollingUpdate };
+  return withChanged(filled, { template: setPodTemplateDefaults });
 }
 
 function checkSpec(spec: DaemonSetSpec): FieldError[] {
   const { selector, template } = spec;
   const words = 'empty selector is invalid for daemonset';
   return [
-    ...checkLabelSelector(selector as JsonObject | undefined, 'spec.selector'),
+    ...checkLabelSelector(selector, 'spec.selector'),
     ...(selects(selector, template?.metadata?.labels) === false
       ? [labelsError(template, 'spec.template')]
       : []),
-    ...when(selector && isEmptySelector(selector), invalidShown('spec.selector', goText(selector), words)),
-    ...checkTemplate(template, 'spec.template'),
+    ...when(selector && isEmptySelector(selector), invalidValue('spec.selector', selector, words)),
+    ...checkPodTemplate(template, 'spec.template'),
     ...checkSharedDisks(template, 'spec.template.spec.volumes'),
     ...checkRunsForever(template, 'spec.template.spec', 'DaemonSet'),
     ...checkAllNotNegative(spec, 'spec', 'minReadySeconds'),
@@ -137,7 +125,7 @@ function checkRollingUpdate(
     ...checkIntOrPercent(maxSurge, surge),
     ...checkAtMost100Percent(maxUnavailable, unavailable),
     ...checkAtMost100Percent(maxSurge, surge),
-    ...when(hasUnavailable && hasSurge, invalidShown(surge, goText(maxSurge ?? 0), both)),
+    ...when(hasUnavailable && hasSurge, invalidValue(surge, maxSurge ?? 0, both)),
     ...when(!hasUnavailable && !hasSurge, required(unavailable, 'cannot be 0 when maxSurge is 0')),
   ];
 }

@@ -1,5 +1,4 @@
 /** Deployments. (pkg/apis/apps, pkg/registry/apps/deployment) Pure. */
-import { dnsSubdomain } from '../../../api/objects/name-rules.ts';
 import type {
   Deployment,
   DeploymentSpec,
@@ -7,33 +6,31 @@ import type {
   RollingUpdateDeployment,
 } from '../../../api/schemas/generated/types/api-apps-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
-import { forbiddenField, invalidShown, invalidValue, required } from '../field-errors.ts';
-import { withRaisedGeneration } from '../generation.ts';
+import { setPodTemplateDefaults } from '../core/pod-template.ts';
+import { forbiddenField, invalidValue, notSupportedGo, required } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
-import { checkAllNotNegative, isSame, when } from '../meta/field-checks.ts';
-import { goStruct, goText, notSupportedGo } from '../meta/go-syntax.ts';
+import { checkAllNotNegative, checkUnchanged, isSame, when } from '../meta/field-checks.ts';
+import { goStruct } from '../meta/go-syntax.ts';
 import { amountOf, checkAtMost100Percent, checkIntOrPercent } from '../meta/int-or-percent.ts';
 import { withChanged, withDefaults } from '../meta/set-defaults.ts';
-import { keepLabels } from '../status-metadata.ts';
+import { keepLabels, withRaisedGeneration } from '../metadata-updates.ts';
 import { checkAvailable, checkCollisions, checkReplicaStatus } from './replica-status.ts';
 import {
   checkOwnSelector,
   checkReplicaTemplate,
-  checkSelectorKept,
-  setTemplateDefaults,
+  setStrategyDefaults,
   warnOfName,
   warnOfTemplate,
 } from './templates.ts';
 
 export const deployments = kindStrategy<Deployment>({
-  name: dnsSubdomain,
   countsGenerations: true,
   hasStatus: true,
   resets: { '': ['status'], status: ['spec', 'metadata.labels'] },
   setDefaults: (object) => withChanged(object, { spec: setSpecDefaults }),
   prepareUpdate: (next, old) => withCountedAnnotations(next, old),
   check: ({ spec }) => (spec ? checkSpec(spec) : []),
-  checkUpdate: (next, old) => checkSelectorKept(next.spec, old.spec),
+  checkUpdate: (next, old) => checkUnchanged(next.spec?.selector, old.spec?.selector, 'spec.selector'),
   prepareStatusUpdate: keepLabels,
   checkStatusUpdate: (next, old) => [
     ...checkReplicaStatus(
@@ -61,23 +58,10 @@ export const deployments = kindStrategy<Deployment>({
 
 function setSpecDefaults(spec: DeploymentSpec): DeploymentSpec {
   const filled = withDefaults<DeploymentSpec>(
-    { ...spec, strategy: setStrategyDefaults(spec.strategy ?? {}) },
+    { ...spec, strategy: setStrategyDefaults(spec.strategy, { maxUnavailable: '25%', maxSurge: '25%' }) },
     { replicas: 1, revisionHistoryLimit: 10, progressDeadlineSeconds: 600 },
   );
-  return withChanged(filled, { template: setTemplateDefaults });
-}
-
-function setStrategyDefaults(strategy: DeploymentStrategy): DeploymentStrategy {
-  const filled = withDefaults(strategy, { type: 'RollingUpdate' });
-  if (filled.type !== 'RollingUpdate') return filled;
-  const defaults = { maxUnavailable: '25%', maxSurge: '25%' };
-  return { ...filled, rollingUpdate: withIntOrStringDefaults(filled.rollingUpdate ?? {}, defaults) };
-}
-
-/** Sets the defaults of missing fields only. An empty string stays, so that the check refuses it. */
-function withIntOrStringDefaults<T extends object>(object: T, defaults: Partial<T>): T {
-  const set = Object.entries(object).filter(([, value]) => value !== undefined && value !== null);
-  return { ...defaults, ...Object.fromEntries(set) } as T;
+  return withChanged(filled, { template: setPodTemplateDefaults });
 }
 
 /**
@@ -140,7 +124,7 @@ function checkRollingUpdate(
   return [
     ...checkIntOrPercent(maxUnavailable, unavailable),
     ...checkIntOrPercent(maxSurge, `${field}.maxSurge`),
-    ...when(standsStill, invalidShown(unavailable, goText(maxUnavailable ?? 0), words)),
+    ...when(standsStill, invalidValue(unavailable, maxUnavailable ?? 0, words)),
     ...checkAtMost100Percent(maxUnavailable, unavailable),
   ];
 }

@@ -1,26 +1,18 @@
 /** Replica sets. (pkg/apis/apps, pkg/registry/apps/replicaset) Pure. */
-import { dnsSubdomain } from '../../../api/objects/name-rules.ts';
 import type { ReplicaSet } from '../../../api/schemas/generated/types/api-apps-v1.ts';
+import { setPodTemplateDefaults } from '../core/pod-template.ts';
 import { kindStrategy } from '../kind.ts';
-import { checkAllNotNegative } from '../meta/field-checks.ts';
+import { checkAllNotNegative, checkUnchanged } from '../meta/field-checks.ts';
 import { withChanged, withDefaults } from '../meta/set-defaults.ts';
 import { checkAvailable, checkReplicaStatus } from './replica-status.ts';
-import {
-  checkOwnSelector,
-  checkReplicaTemplate,
-  checkSelectorKept,
-  setTemplateDefaults,
-  warnOfName,
-  warnOfTemplate,
-} from './templates.ts';
+import { checkOwnSelector, checkReplicaTemplate, warnOfName, warnOfTemplate } from './templates.ts';
 
 export const replicaSets = kindStrategy<ReplicaSet>({
-  name: dnsSubdomain,
   countsGenerations: true,
   hasStatus: true,
   setDefaults: (object) =>
     withChanged(object, {
-      spec: (spec) => withChanged(withDefaults(spec, { replicas: 1 }), { template: setTemplateDefaults }),
+      spec: (spec) => withChanged(withDefaults(spec, { replicas: 1 }), { template: setPodTemplateDefaults }),
     }),
   check: ({ spec }) =>
     spec
@@ -31,7 +23,7 @@ export const replicaSets = kindStrategy<ReplicaSet>({
           ...checkReplicaTemplate(spec),
         ]
       : [],
-  checkUpdate: (next, old) => checkSelectorKept(next.spec, old.spec),
+  checkUpdate: (next, old) => checkUnchanged(next.spec?.selector, old.spec?.selector, 'spec.selector'),
   checkStatusUpdate: ({ status }) => [
     ...checkReplicaStatus(
       status,

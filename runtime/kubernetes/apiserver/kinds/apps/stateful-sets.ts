@@ -1,5 +1,5 @@
 /** Stateful sets. (pkg/apis/apps, pkg/registry/apps/statefulset) Pure. */
-import { dnsSubdomain, labelKey } from '../../../api/objects/name-rules.ts';
+import { dnsLabel, labelKey } from '../../../api/objects/name-rules.ts';
 import type {
   StatefulSet,
   StatefulSetSpec,
@@ -10,26 +10,27 @@ import type {
   PodTemplateSpec,
 } from '../../../api/schemas/generated/types/api-core-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
-import { warnOfClaimSpec } from '../core/volumes/claim-spec.ts';
+import { setPodTemplateDefaults } from '../core/pod-template.ts';
+import { checkPodSpec } from '../core/pods/check-pod-spec.ts';
+import { checkClaimSpec, warnOfClaimSpec } from '../core/volumes/claim-spec.ts';
 import { forbiddenField, invalidShown, invalidValue, required } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
-import { checkAllNotNegative, checkNotNegative, checkOptionalOneOf, isSame } from '../meta/field-checks.ts';
-import { goStruct, goText } from '../meta/go-syntax.ts';
+import {
+  checkAllNotNegative,
+  checkNotNegative,
+  checkOneOf,
+  checkOptionalName,
+  inList,
+  isSame,
+} from '../meta/field-checks.ts';
+import { goStruct } from '../meta/go-syntax.ts';
 import { checkLabels } from '../meta/label-selector.ts';
 import { selects } from '../meta/selection.ts';
 import { each, withChanged, withDefaults } from '../meta/set-defaults.ts';
 import { checkAvailable, checkCollisions, checkReplicaStatus } from './replica-status.ts';
-import { checkStatefulPods } from './stateful-pods.ts';
-import {
-  checkOwnSelector,
-  checkRunsForever,
-  labelsError,
-  setTemplateDefaults,
-  warnOfTemplate,
-} from './templates.ts';
+import { checkOwnSelector, checkRunsForever, labelsError, warnOfTemplate } from './templates.ts';
 
 export const statefulSets = kindStrategy<StatefulSet>({
-  name: dnsSubdomain,
   countsGenerations: true,
   hasStatus: true,
   setDefaults: (object) => withChanged(object, { spec: setSpecDefaults }),
@@ -41,7 +42,7 @@ export const statefulSets = kindStrategy<StatefulSet>({
       ? withoutMaxUnavailable(next)
       : next,
   check: ({ spec }) => (spec ? checkSpec(spec) : []),
-  checkUpdate: checkUnchanged,
+  checkUpdate: checkFixed,
   checkStatusUpdate: (next, old) => [
     ...checkReplicaStatus(
       next.status,
@@ -85,7 +86,10 @@ function setSpecDefaults(spec: StatefulSetSpec): StatefulSetSpec {
     },
     { podManagementPolicy: 'OrderedReady', replicas: 1, revisionHistoryLimit: 10 },
   );
-  return withChanged(filled, { template: setTemplateDefaults, volumeClaimTemplates: each(setClaimDefaults) });
+  return withChanged(filled, {
+    template: setPodTemplateDefaults,
+    volumeClaimTemplates: each(setClaimDefaults),
+  });
 }
 
 function setStrategyDefaults(strategy: StatefulSetUpdateStrategy): StatefulSetUpdateStrategy {
@@ -124,8 +128,8 @@ function checkSpec(spec: StatefulSetSpec): FieldError[] {
   return [
     ...checkManagement(management),
     ...checkStrategy(spec.updateStrategy ?? {}),
-    ...checkOptionalOneOf(whenDeleted ?? '', `${retention}.whenDeleted`, ['Retain', 'Delete']),
-    ...checkOptionalOneOf(whenScaled ?? '', `${retention}.whenScaled`, ['Retain', 'Delete']),
+    ...checkOneOf(whenDeleted, `${retention}.whenDeleted`, ['Retain', 'Delete']),
+    ...checkOneOf(whenScaled, `${retention}.whenScaled`, ['Retain', 'Delete']),
     ...checkAllNotNegative(spec, 'spec', 'replicas', 'minReadySeconds'),
     ...checkNotNegative(ordinals?.start, 'spec.ordinals.start'),
     ...checkOwnSelector(selector, 'empty selector is invalid for statefulset'),
@@ -174,7 +178,7 @@ function checkTemplateOfSet(
 ): FieldError[] {
   const { labels = {}, annotations = {} } = template?.metadata ?? {};
   const matches = selects(selector, labels);
-  if (matches === null) return [invalidShown('spec.selector', goText(selector), '')];
+  if (matches === null) return [invalidValue('spec.selector', selector, '')];
   const field = 'spec.template';
   return [
     ...(matches ? [] : [labelsError(template, field)]),
@@ -185,7 +189,7 @@ function checkTemplateOfSet(
   ];
 }
 
-function checkUnchanged(next: StatefulSet, old: StatefulSet): FieldError[] {
+function checkFixed(next: StatefulSet, old: StatefulSet): FieldError[] {
   if (isSame(fixedPart(next.spec), fixedPart(old.spec))) return [];
   return [
     forbiddenField(
@@ -206,4 +210,24 @@ function fixedPart(spec: StatefulSetSpec | undefined): unknown {
     'minReadySeconds',
   ];
   return Object.fromEntries(Object.entries(spec ?? {}).filter(([name]) => !changeable.includes(name)));
+}
+
+/** Checks the pods and claims that a StatefulSet will create. */
+function checkStatefulPods({
+  template,
+  serviceName,
+  volumeClaimTemplates: claims = [],
+}: StatefulSetSpec): readonly FieldError[] {
+  // The controller replaces both names, and each volume that has the name of a claim template.
+  const { hostname: _, subdomain: __, volumes = [], ...others } = template.spec ?? { containers: [] };
+  const names = new Set(claims.map(({ metadata }) => metadata?.name ?? ''));
+  const claimed = [...names].map((name) => ({ name, persistentVolumeClaim: { claimName: name } }));
+  const spec = { ...others, volumes: [...volumes.filter(({ name }) => !names.has(name)), ...claimed] };
+  return [
+    ...inList(claims, 'spec.volumeClaimTemplates', (claim, at) =>
+      checkClaimSpec(claim.spec ?? {}, `${at}.spec`),
+    ),
+    ...checkOptionalName(dnsLabel, serviceName, 'spec.serviceName'),
+    ...checkPodSpec(spec, 'spec.template.spec', { isPod: false, podName: null }),
+  ];
 }

@@ -4,33 +4,28 @@
  */
 
 import { dnsLabel } from '../../../api/objects/name-rules.ts';
+import type {
+  DeploymentStrategy,
+  RollingUpdateDeployment,
+} from '../../../api/schemas/generated/types/api-apps-v1.ts';
 import type { PodTemplateSpec } from '../../../api/schemas/generated/types/api-core-v1.ts';
 import type { LabelSelector } from '../../../api/schemas/generated/types/meta-v1.ts';
-import type { JsonObject } from '../../../api/schemas/protobuf/json-value.ts';
 import type { FieldError } from '../../../api/status.ts';
-import { checkPodTemplate, setPodTemplateDefaults, warnOfPodTemplate } from '../core/pod-template.ts';
-import { forbiddenField, invalidShown, invalidValue, notSupported, required } from '../field-errors.ts';
-import { checkUnchanged, inList, isSame, when } from '../meta/field-checks.ts';
-import { goText } from '../meta/go-syntax.ts';
+import { checkPodTemplate, warnOfPodTemplate } from '../core/pod-template.ts';
+import { forbiddenField, invalidValue, notSupported, required } from '../field-errors.ts';
+import { inList, isSame, when } from '../meta/field-checks.ts';
 import { checkLabelSelector } from '../meta/label-selector.ts';
 import { isEmptySelector, selects } from '../meta/selection.ts';
-
-export function setTemplateDefaults(template: PodTemplateSpec): PodTemplateSpec {
-  return setPodTemplateDefaults(template as unknown as JsonObject) as unknown as PodTemplateSpec;
-}
-
-export function checkTemplate(template: PodTemplateSpec | undefined, field: string): readonly FieldError[] {
-  return checkPodTemplate((template ?? {}) as unknown as JsonObject, field);
-}
+import { overDefaults, withDefaults } from '../meta/set-defaults.ts';
 
 /** Checks the template of a deployment or a replica set. */
 export function checkReplicaTemplate({ selector, template, replicas }: ReplicaSpec): FieldError[] {
   const field = 'spec.template';
   const matches = selects(selector, template?.metadata?.labels);
-  if (matches === null) return [invalidShown('spec.selector', goText(selector), 'invalid label selector')];
+  if (matches === null) return [invalidValue('spec.selector', selector, 'invalid label selector')];
   return [
     ...(matches ? [] : [labelsError(template, field)]),
-    ...checkTemplate(template, field),
+    ...checkPodTemplate(template, field),
     ...((replicas ?? 0) > 1 ? checkSharedDisks(template, `${field}.spec.volumes`) : []),
     ...checkRunsForever(template, `${field}.spec`, 'ReplicaSet'),
   ];
@@ -44,7 +39,7 @@ interface ReplicaSpec {
 
 export function labelsError(template: PodTemplateSpec | undefined, field: string): FieldError {
   const why = '`selector` does not match template `labels`';
-  return invalidShown(`${field}.metadata.labels`, goText(template?.metadata?.labels), why);
+  return invalidValue(`${field}.metadata.labels`, template?.metadata?.labels, why);
 }
 
 /** @param kind the kind that the message names */
@@ -84,8 +79,8 @@ export function checkOwnSelector(
   const field = 'spec.selector';
   if (!selector) return [required(field)];
   return [
-    ...checkLabelSelector(selector as JsonObject, field),
-    ...when(isEmptySelector(selector), invalidShown(field, goText(selector), emptyWords)),
+    ...checkLabelSelector(selector, field),
+    ...when(isEmptySelector(selector), invalidValue(field, selector, emptyWords)),
   ];
 }
 
@@ -100,21 +95,11 @@ export function warnOfTemplate(
 ): readonly string[] {
   const { template } = next.spec ?? {};
   if (!template || (old !== null && isSame(next.spec, old.spec))) return [];
-  return warnOfPodTemplate(template as unknown as JsonObject, field);
+  return warnOfPodTemplate(template, field);
 }
 
 interface Templated {
   readonly spec?: { readonly template?: PodTemplateSpec | undefined } | undefined;
-}
-
-/** Checks that an update keeps the selector. */
-export function checkSelectorKept(next: Selecting | undefined, old: Selecting | undefined): FieldError[] {
-  const { selector } = next ?? {};
-  return checkUnchanged(selector, old?.selector, 'spec.selector', () => goText(selector));
-}
-
-interface Selecting {
-  readonly selector?: LabelSelector | undefined;
 }
 
 /** Warns if the name of an object is not a DNS label, because the names of its pods begin with this name. */
@@ -124,4 +109,14 @@ export function warnOfName(name: string | undefined): string[] {
   return [
     `metadata.name: this is used in Pod names and hostnames, which can result in surprising behavior; a DNS label is recommended: [${why.join(' ')}]`,
   ];
+}
+
+/** Sets the default strategy of a deployment or a daemon set. */
+export function setStrategyDefaults(
+  strategy: DeploymentStrategy | undefined,
+  rolling: RollingUpdateDeployment,
+): DeploymentStrategy {
+  const filled = withDefaults(strategy ?? {}, { type: 'RollingUpdate' });
+  if (filled.type !== 'RollingUpdate') return filled;
+  return { ...filled, rollingUpdate: overDefaults(filled.rollingUpdate, rolling) };
 }

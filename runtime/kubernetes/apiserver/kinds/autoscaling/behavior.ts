@@ -9,8 +9,9 @@ import type {
 } from '../../../api/schemas/generated/types/api-autoscaling-v2.ts';
 import type { FieldError } from '../../../api/status.ts';
 import { checkNotNegativeQuantity } from '../core/resource-names.ts';
-import { invalidValue, notSupported, required } from '../field-errors.ts';
-import { checkOptionalOneOf, ifSet, inList, when } from '../meta/field-checks.ts';
+import { invalidValue, required } from '../field-errors.ts';
+import { checkOneOf, checkOptionalOneOf, ifSet, inList, when } from '../meta/field-checks.ts';
+import { overDefaults } from '../meta/set-defaults.ts';
 
 const maxPeriodSeconds = 1800;
 const maxWindowSeconds = 3600;
@@ -29,14 +30,9 @@ export function setBehaviorDefaults(
 ): HorizontalPodAutoscalerBehavior {
   return {
     ...behavior,
-    scaleUp: setRulesDefaults(behavior.scaleUp, defaultScaleUp),
-    scaleDown: setRulesDefaults(behavior.scaleDown, defaultScaleDown),
+    scaleUp: overDefaults(behavior.scaleUp, defaultScaleUp),
+    scaleDown: overDefaults(behavior.scaleDown, defaultScaleDown),
   };
-}
-
-function setRulesDefaults(rules: HPAScalingRules | undefined, defaults: HPAScalingRules): HPAScalingRules {
-  const set = Object.entries(rules ?? {}).filter(([, value]) => value !== undefined && value !== null);
-  return { ...defaults, ...Object.fromEntries(set) };
 }
 
 export function checkBehavior(behavior: HorizontalPodAutoscalerBehavior, field: string): FieldError[] {
@@ -68,9 +64,8 @@ function checkPolicy(
   field: string,
 ): FieldError[] {
   const period = `${field}.periodSeconds`;
-  const types = ['Percent', 'Pods'];
   return [
-    ...when(!types.includes(type), notSupported(`${field}.type`, type, types)),
+    ...checkOneOf(type, `${field}.type`, ['Percent', 'Pods']),
     ...when(value <= 0, invalidValue(`${field}.value`, value, 'must be greater than zero')),
     ...when(periodSeconds <= 0, invalidValue(period, periodSeconds, 'must be greater than zero')),
     ...when(

@@ -3,6 +3,7 @@
  * (pkg/apis/autoscaling/validation/validation.go) Pure.
  */
 import { dnsLabel, pathSegment } from '../../../api/objects/name-rules.ts';
+import { isSet } from '../../../api/objects/read-path.ts';
 import { nanosOf } from '../../../api/quantities.ts';
 import type {
   MetricIdentifier,
@@ -11,9 +12,8 @@ import type {
 } from '../../../api/schemas/generated/types/api-autoscaling-v2.ts';
 import type { FieldError } from '../../../api/status.ts';
 import { checkContainerResourceName } from '../core/resource-names.ts';
-import { forbiddenField, invalidShown, invalidValue, notSupported, required } from '../field-errors.ts';
+import { forbiddenField, invalidValue, notSupported, required } from '../field-errors.ts';
 import { checkFilledName, checkName, inList, when } from '../meta/field-checks.ts';
-import { goText } from '../meta/go-syntax.ts';
 
 type SourceName = 'object' | 'external' | 'pods' | 'resource' | 'containerResource';
 
@@ -120,10 +120,6 @@ function checkResourceTarget(target: MetricTarget | undefined, field: string): F
 
 type TargetName = 'value' | 'averageValue' | 'averageUtilization';
 
-function isSet(target: MetricTarget | undefined, name: TargetName): boolean {
-  return (target?.[name] ?? null) !== null;
-}
-
 function requireOne(
   target: MetricTarget | undefined,
   names: readonly TargetName[],
@@ -155,7 +151,7 @@ function checkTarget(target: MetricTarget | undefined, field: string): FieldErro
     ...when(!isType, invalidValue(`${field}.type`, type, words)),
     ...amounts
       .filter((name) => nanosOf(target?.[name]) <= 0n)
-      .map((name) => invalidShown(`${field}.${name}`, goText(target?.[name] ?? ''), 'must be positive')),
+      .map((name) => invalidValue(`${field}.${name}`, target?.[name] ?? '', 'must be positive')),
     ...when(
       isSet(target, 'averageUtilization') && (utilization ?? 0) < 1,
       invalidValue(`${field}.averageUtilization`, utilization, 'must be greater than 0'),

@@ -17,7 +17,7 @@ const annotations = {
   current: `${prefix}/current-metrics`,
   conditions: `${prefix}/conditions`,
 };
-const defaultCpuPercent = 80;
+export const defaultCpuPercent = 80;
 
 export function autoscalerToV1(object: ApiObject): ApiObject {
   const metrics = listAt(object, 'spec', 'metrics');
@@ -81,7 +81,7 @@ function currentOf(carried: unknown, used: unknown): readonly unknown[] {
   return [{ type: 'Resource', resource: { name: 'cpu', current: { averageUtilization: used } } }];
 }
 
-function cpuMetric(averageUtilization: unknown): object {
+export function cpuMetric<Percent>(averageUtilization: Percent) {
   const target = { type: 'Utilization', averageUtilization };
   return { type: 'Resource', resource: { name: 'cpu', target } };
 }

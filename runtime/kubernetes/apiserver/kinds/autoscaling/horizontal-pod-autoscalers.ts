@@ -2,7 +2,7 @@
  * Horizontal pod autoscalers. Objects of v1 are converted to v2 before they are checked.
  * (pkg/apis/autoscaling, pkg/registry/autoscaling) Pure.
  */
-import { dnsSubdomain, pathSegment } from '../../../api/objects/name-rules.ts';
+import { pathSegment } from '../../../api/objects/name-rules.ts';
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
 import type {
   CrossVersionObjectReference,
@@ -16,14 +16,11 @@ import { checkAllNotNegative, checkFilledName, when } from '../meta/field-checks
 import { withChanged, withDefaults } from '../meta/set-defaults.ts';
 import { checkBehavior, setBehaviorDefaults } from './behavior.ts';
 import { checkMetrics } from './check-metrics.ts';
-import { autoscalerToV2 } from './convert.ts';
+import { autoscalerToV2, cpuMetric, defaultCpuPercent } from './convert.ts';
 
 const v1 = 'autoscaling/v1';
-const defaultCpuPercent = 80;
 
 export const horizontalPodAutoscalers = kindStrategy<ApiObject>({
-  name: dnsSubdomain,
-  countsGenerations: false,
   hasStatus: true,
   setDefaults: (object) =>
     withChanged(object as HorizontalPodAutoscaler, {
@@ -46,10 +43,11 @@ function setReplicasDefaults(spec: HorizontalPodAutoscalerSpec): HorizontalPodAu
 }
 
 function setSpecDefaults(spec: HorizontalPodAutoscalerSpec): HorizontalPodAutoscalerSpec {
-  const target = { type: 'Utilization', averageUtilization: defaultCpuPercent };
-  const cpu = { type: 'Resource', resource: { name: 'cpu', target } };
   const hasMetrics = (spec.metrics ?? []).length > 0;
-  const filled = { ...setReplicasDefaults(spec), ...(hasMetrics ? {} : { metrics: [cpu] }) };
+  const filled = {
+    ...setReplicasDefaults(spec),
+    ...(hasMetrics ? {} : { metrics: [cpuMetric(defaultCpuPercent)] }),
+  };
   return withChanged(filled, { behavior: setBehaviorDefaults });
 }
 

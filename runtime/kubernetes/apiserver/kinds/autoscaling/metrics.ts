@@ -4,8 +4,9 @@
  * type.
  * (pkg/apis/autoscaling/v1/conversion.go) Pure.
  */
-import { isSet, numberAt, objectAt, type Reader, stringAt } from '../../../api/objects/read-path.ts';
+import { isSet, objectAt, type Reader, stringAt } from '../../../api/objects/read-path.ts';
 import type { JsonObject, JsonValue } from '../../../api/schemas/protobuf/json-value.ts';
+import { withoutUndefined } from '../../../api/schemas/protobuf/json-value.ts';
 
 /**
  * Whether the metrics are targets in the spec, or current values in the status. The word itself is also part
@@ -39,7 +40,7 @@ function eachSource(
 const sourcesToV1: Readonly<Record<SourceName, Change>> = {
   object: (source, tense) => {
     const amount = objectAt(source, tense);
-    return present({
+    return withoutUndefined({
       target: referenceOf(source.describedObject),
       metricName: stringAt(source, 'metric', 'name'),
       [`${tense}Value`]: textOf(amount.value) ?? '0',
@@ -48,19 +49,19 @@ const sourcesToV1: Readonly<Record<SourceName, Change>> = {
     });
   },
   pods: (source, tense) =>
-    present({
+    withoutUndefined({
       metricName: stringAt(source, 'metric', 'name'),
       [`${tense}AverageValue`]: textOf(objectAt(source, tense).averageValue) ?? '0',
       selector: jsonAt(source, 'metric', 'selector'),
     }),
-  resource: (source, tense) => resourceToV1(source, tense),
+  resource: resourceToV1,
   containerResource: (source, tense) => ({
     ...resourceToV1(source, tense),
     container: stringAt(source, 'container'),
   }),
   external: (source, tense) => {
     const amount = objectAt(source, tense);
-    return present({
+    return withoutUndefined({
       metricName: stringAt(source, 'metric', 'name'),
       metricSelector: jsonAt(source, 'metric', 'selector'),
       [`${tense}Value`]: textOf(amount.value) ?? (tense === 'current' ? '0' : undefined),
@@ -86,7 +87,7 @@ const sourcesToV2: Readonly<Record<SourceName, Change>> = {
     metric: metricOf(source, 'selector'),
     [tense]: typed(tense, { averageValue: textOf(source[`${tense}AverageValue`]) }),
   }),
-  resource: (source, tense) => resourceToV2(source, tense),
+  resource: resourceToV2,
   containerResource: (source, tense) => ({
     ...resourceToV2(source, tense),
     container: stringAt(source, 'container'),
@@ -99,7 +100,7 @@ const sourcesToV2: Readonly<Record<SourceName, Change>> = {
     const type = value === undefined ? 'AverageValue' : 'Value';
     return {
       metric: metricOf(source, 'metricSelector'),
-      [tense]: { ...(tense === 'target' ? { type } : {}), ...present(amount) },
+      [tense]: { ...(tense === 'target' ? { type } : {}), ...withoutUndefined(amount) },
     };
   },
 };
@@ -107,7 +108,7 @@ const sourcesToV2: Readonly<Record<SourceName, Change>> = {
 function resourceToV1(source: Reader, tense: Tense): JsonObject {
   const amount = objectAt(source, tense);
   const averageValue = textOf(amount.averageValue) ?? (tense === 'current' ? '0' : undefined);
-  return present({
+  return withoutUndefined({
     name: stringAt(source, 'name'),
     [`${tense}AverageUtilization`]: countOf(amount.averageUtilization),
     [`${tense}AverageValue`]: averageValue,
@@ -133,23 +134,22 @@ interface Amount {
  * Adds the type to a target: the type says which of the target's values applies. A current value has no type.
  */
 function typed(tense: Tense, amount: Amount): JsonObject {
-  if (tense === 'current') return present({ ...amount });
+  if (tense === 'current') return withoutUndefined({ ...amount });
   const { averageValue, averageUtilization } = amount;
   const type =
     averageUtilization !== undefined ? 'Utilization' : averageValue !== undefined ? 'AverageValue' : 'Value';
-  return { type, ...present({ ...amount }) };
+  return { type, ...withoutUndefined({ ...amount }) };
 }
 
 function metricOf(source: Reader, selector: string): JsonObject {
-  return present({ name: stringAt(source, 'metricName'), selector: jsonAt(source, selector) });
+  return withoutUndefined({ name: stringAt(source, 'metricName'), selector: jsonAt(source, selector) });
 }
 
 function referenceOf(value: unknown): JsonObject {
-  const apiVersion = stringAt(value, 'apiVersion');
-  return present({
+  return withoutUndefined({
     kind: stringAt(value, 'kind'),
     name: stringAt(value, 'name'),
-    apiVersion: apiVersion === '' ? undefined : apiVersion,
+    apiVersion: stringAt(value, 'apiVersion') || undefined,
   });
 }
 
@@ -158,14 +158,10 @@ function textOf(value: unknown): string | undefined {
 }
 
 function countOf(value: unknown): number | undefined {
-  return typeof value === 'number' ? numberAt({ value }, 'value') : undefined;
+  return typeof value === 'number' ? value : undefined;
 }
 
 /** Returns the object at this path; undefined if there is none. */
 function jsonAt(value: unknown, ...path: readonly string[]): JsonValue | undefined {
   return isSet(value, ...path) ? (objectAt(value, ...path) as JsonObject) : undefined;
-}
-
-function present(object: Readonly<Record<string, JsonValue | undefined>>): JsonObject {
-  return Object.fromEntries(Object.entries(object).filter(([, value]) => value !== undefined));
 }

@@ -1,16 +1,13 @@
 /** Cron jobs. (pkg/apis/batch, pkg/registry/batch/cronjob) Pure. */
 import { checkSchedule } from '../../../../base/formats/cron-schedule.ts';
-import { dnsSubdomain } from '../../../api/objects/name-rules.ts';
 import type { CronJob, CronJobSpec, JobSpec } from '../../../api/schemas/generated/types/api-batch-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
 import { warnOfName, warnOfTemplate } from '../apps/templates.ts';
-import { invalidShown, invalidValue, notSupported, required } from '../field-errors.ts';
+import { invalidValue, notSupported, required } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
-import { checkAllNotNegative, isSame, when } from '../meta/field-checks.ts';
-import { goText } from '../meta/go-syntax.ts';
+import { checkAllNotNegative, checkFilledOneOf, isSame, when } from '../meta/field-checks.ts';
 import { withChanged, withDefaults } from '../meta/set-defaults.ts';
-import { checkJobSpec, setJobTemplateDefaults } from './job-spec.ts';
-import { warnOfJobSpec } from './job-warnings.ts';
+import { checkJobSpec, setJobTemplateDefaults, warnOfJobSpec } from './job-spec.ts';
 
 /**
  * The name of each job consists of the cron job's name and 11 characters for the time. The whole name must be
@@ -19,7 +16,6 @@ import { warnOfJobSpec } from './job-warnings.ts';
 const maxNameLength = 52;
 
 export const cronJobs = kindStrategy<CronJob>({
-  name: dnsSubdomain,
   countsGenerations: true,
   hasStatus: true,
   setDefaults: (object) => withChanged(object, { spec: setSpecDefaults }),
@@ -66,7 +62,7 @@ function checkSpec(spec: CronJobSpec): FieldError[] {
   return [
     ...checkScheduleField(spec.schedule ?? ''),
     ...checkAllNotNegative(spec, 'spec', 'startingDeadlineSeconds'),
-    ...checkConcurrency(spec.concurrencyPolicy ?? ''),
+    ...checkFilledOneOf(spec.concurrencyPolicy, 'spec.concurrencyPolicy', ['Allow', 'Forbid', 'Replace']),
     ...checkJobTemplate(spec.jobTemplate?.spec ?? ({} as JobSpec)),
     ...checkAllNotNegative(spec, 'spec', 'successfulJobsHistoryLimit', 'failedJobsHistoryLimit'),
   ];
@@ -104,23 +100,13 @@ function checkZones(
   ];
 }
 
-function checkConcurrency(policy: string): FieldError[] {
-  const field = 'spec.concurrencyPolicy';
-  const known = ['Allow', 'Forbid', 'Replace'];
-  if (policy === '') return [required(field)];
-  return when(!known.includes(policy), notSupported(field, policy, known));
-}
-
 /** Checks the job template. It must not have a selector, because each job gets its own. */
 function checkJobTemplate(spec: JobSpec): FieldError[] {
   const field = 'spec.jobTemplate.spec';
   const { selector, manualSelector } = spec;
   return [
     ...checkJobSpec(spec, field),
-    ...when(
-      !!selector,
-      invalidShown(`${field}.selector`, goText(selector), '`selector` will be auto-generated'),
-    ),
+    ...when(!!selector, invalidValue(`${field}.selector`, selector, '`selector` will be auto-generated')),
     ...when(
       manualSelector === true,
       notSupported(`${field}.manualSelector`, manualSelector, ['nil', 'false']),

@@ -5,8 +5,8 @@
  */
 import type { JobSpec, JobStatus } from '../../../api/schemas/generated/types/api-batch-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
+import { invalidAsWhole } from '../field-errors.ts';
 import { isSame } from '../meta/field-checks.ts';
-import { invalidAsWhole } from '../meta/go-syntax.ts';
 
 export interface Change {
   readonly spec: Partial<JobSpec>;

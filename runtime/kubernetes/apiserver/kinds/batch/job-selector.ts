@@ -6,9 +6,8 @@
 import type { Job } from '../../../api/schemas/generated/types/api-batch-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
 import { labelsError } from '../apps/templates.ts';
-import { invalidShown, required } from '../field-errors.ts';
+import { invalidValue, required } from '../field-errors.ts';
 import { isSame, when } from '../meta/field-checks.ts';
-import { goText } from '../meta/go-syntax.ts';
 import { selects } from '../meta/selection.ts';
 
 const uidLabel = 'batch.kubernetes.io/controller-uid';
@@ -71,8 +70,8 @@ function checkOwnLabels(job: Job): FieldError[] {
     const why = `must be '${value}'`;
     // A missing label gets two errors, as in kube-apiserver: it is required, and it has the wrong value.
     const missing = when(!Object.hasOwn(labels, key), required(field, why));
-    return labels[key] === value ? [] : [...missing, invalidShown(field, goText(labels), why)];
+    return labels[key] === value ? [] : [...missing, invalidValue(field, labels, why)];
   });
   if (selects(selector, expected) !== false) return wrong;
-  return [...wrong, invalidShown('spec.selector', goText(selector), '`selector` not auto-generated')];
+  return [...wrong, invalidValue('spec.selector', selector, '`selector` not auto-generated')];
 }

@@ -2,14 +2,16 @@
  * Defaults and checks of a job's spec, also in the template of a cron job.
  * (pkg/apis/batch/validation/validation.go) Pure.
  */
+
+import { isSet } from '../../../api/objects/read-path.ts';
 import type {
   JobSpec,
   SuccessPolicy,
   SuccessPolicyRule,
 } from '../../../api/schemas/generated/types/api-batch-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
-import { checkTemplate, setTemplateDefaults } from '../apps/templates.ts';
-import { invalidShown, invalidValue, notSupported, required, tooLong, tooMany } from '../field-errors.ts';
+import { checkPodTemplate, setPodTemplateDefaults } from '../core/pod-template.ts';
+import { invalidValue, notSupported, required, tooLong, tooMany } from '../field-errors.ts';
 import { checkDomainPrefixedPath } from '../meta/domain-names.ts';
 import {
   checkAllNotNegative,
@@ -18,7 +20,6 @@ import {
   inList,
   when,
 } from '../meta/field-checks.ts';
-import { goText } from '../meta/go-syntax.ts';
 import { each, withChanged, withDefaults } from '../meta/set-defaults.ts';
 import { countIndexes } from './index-intervals.ts';
 import { checkFailurePolicy } from './pod-failure-policy.ts';
@@ -39,7 +40,7 @@ const maxIndexesLength = 64 * 1024;
 /** Fills in the defaults that also apply to the template of a cron job. */
 export function setJobTemplateDefaults(spec: JobSpec): JobSpec {
   return withChanged(spec, {
-    template: setTemplateDefaults,
+    template: setPodTemplateDefaults,
     podFailurePolicy: (policy) =>
       withChanged(policy, {
         rules: each((rule) =>
@@ -77,7 +78,7 @@ export function checkJobSpec(spec: JobSpec, field: string): FieldError[] {
     ...(podFailurePolicy ? checkFailurePolicy(podFailurePolicy, spec, `${field}.podFailurePolicy`) : []),
     ...(successPolicy ? checkSuccessPolicy(successPolicy, spec, `${field}.successPolicy`) : []),
     ...checkReplacement(spec, `${field}.podReplacementPolicy`),
-    ...checkTemplate(spec.template, `${field}.template`),
+    ...checkPodTemplate(spec.template, `${field}.template`),
     ...checkRestarts(spec, `${field}.template.spec.restartPolicy`),
   ];
 }
@@ -141,13 +142,7 @@ function checkRestarts({ template, podFailurePolicy }: JobSpec, field: string): 
   if (policy !== 'OnFailure' && policy !== 'Never')
     return [notSupported(field, policy, ['OnFailure', 'Never'])];
   if (!podFailurePolicy || policy === 'Never') return [];
-  return [
-    invalidShown(field, goText(policy), 'only "Never" is supported when podFailurePolicy is specified'),
-  ];
-}
-
-function isSet(value: unknown): boolean {
-  return value !== undefined && value !== null;
+  return [invalidValue(field, policy, 'only "Never" is supported when podFailurePolicy is specified')];
 }
 
 /**
@@ -156,7 +151,7 @@ function isSet(value: unknown): boolean {
  */
 function checkSuccessPolicy(policy: SuccessPolicy, spec: JobSpec, field: string): FieldError[] {
   if (spec.completionMode !== 'Indexed')
-    return [invalidShown(field, goText(policy), 'requires indexed completion mode')];
+    return [invalidValue(field, policy, 'requires indexed completion mode')];
   const rules = policy.rules ?? [];
   const none = 'at least one rules must be specified when the successPolicy is specified';
   return [
@@ -190,4 +185,13 @@ function checkRule(rule: SuccessPolicyRule, completions: number, field: string):
     ...atMost(completions, 'specified completions'),
     ...(hasIndexes ? atMost(total, 'indexes in the specified succeededIndexes field') : []),
   ];
+}
+
+/** Warnings for jobs. (pkg/api/job/warnings.go) */
+export function warnOfJobSpec(spec: JobSpec, field: string): string[] {
+  const isLarge =
+    (spec.completions ?? 0) > manyCompletions && (spec.parallelism ?? 0) > maxWithManyCompletions;
+  const words =
+    'In Indexed Jobs with a number of completions higher than 10^5 and a parallelism higher than 10^4, Kubernetes might not be able to track completedIndexes when a big number of indexes fail';
+  return spec.completionMode === 'Indexed' && isLarge ? [`${field}: ${words}`] : [];
 }

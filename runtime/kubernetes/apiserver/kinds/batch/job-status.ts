@@ -6,9 +6,8 @@
 
 import type { Job, JobStatus } from '../../../api/schemas/generated/types/api-batch-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
-import { duplicate, invalidShown, invalidValue, required } from '../field-errors.ts';
-import { checkAllNotNegative, inList, isSame, when } from '../meta/field-checks.ts';
-import { goText, invalidAsWhole } from '../meta/go-syntax.ts';
+import { duplicate, invalidAsWhole, invalidValue, required } from '../field-errors.ts';
+import { checkAllNotNegative, inList, isSame, repeatTest, when } from '../meta/field-checks.ts';
 import { commonIndex, countIndexes } from './index-intervals.ts';
 import { type Change, checkConditions, hasChanged, hasCondition, isFinished } from './job-conditions.ts';
 
@@ -30,13 +29,11 @@ function isFinishedChanged({ next, old }: Change): boolean {
 }
 
 function checkUncounted({ uncountedTerminatedPods: uncounted }: JobStatus): FieldError[] {
-  const seen = new Set<string>();
+  const repeats = repeatTest();
   return (['succeeded', 'failed'] as const).flatMap((name) =>
     inList(uncounted?.[name], `status.uncountedTerminatedPods.${name}`, (uid, at) => {
       if (uid === '') return [invalidValue(at, uid, 'must not be empty')];
-      if (seen.has(uid)) return [duplicate(at, uid)];
-      seen.add(uid);
-      return [];
+      return when(repeats(uid), duplicate(at, uid));
     }),
   );
 }
@@ -46,7 +43,7 @@ function checkTimes(change: Change): FieldError[] {
   const { startTime, completionTime } = next;
   const ofCompletion = hasChanged(change, 'Complete', 'completionTime');
   const field = 'status.completionTime';
-  const wrong = (why: string): FieldError => invalidShown(field, goText(completionTime ?? ''), why);
+  const wrong = (why: string): FieldError => invalidValue(field, completionTime ?? '', why);
   return [
     ...(ofCompletion && completionTime && !hasCondition(next, 'Complete')
       ? [wrong('cannot set completionTime when there is no Complete=True condition')]
@@ -83,9 +80,9 @@ function checkFinished(change: Change): FieldError[] {
     ),
     ...when(
       asked('uncountedTerminatedPods') && hasUncounted,
-      invalidShown(
+      invalidValue(
         'status.uncountedTerminatedPods',
-        goText(uncounted),
+        uncounted,
         'uncountedTerminatedPods needs to be empty for finished job',
       ),
     ),
@@ -162,11 +159,7 @@ function checkGoneBack(change: Change): FieldError[] {
       .map((name) => invalidValue(`status.${name}`, next[name] ?? 0, `cannot decrease the ${name} counter`)),
     ...when(
       isMoved,
-      invalidShown(
-        'status.completionTime',
-        goText(next.completionTime ?? ''),
-        'completionTime cannot be mutated',
-      ),
+      invalidValue('status.completionTime', next.completionTime ?? '', 'completionTime cannot be mutated'),
     ),
     ...when(
       Boolean(old.startTime) && hasChanged(change, 'startTime') && spec.suspend !== true && !isResuming,

@@ -1,27 +1,25 @@
 /** Jobs. (pkg/apis/batch, pkg/registry/batch/job) Pure. */
-import { dnsLabel, dnsSubdomain } from '../../../api/objects/name-rules.ts';
+import { dnsLabel } from '../../../api/objects/name-rules.ts';
 import type { Job, JobSpec } from '../../../api/schemas/generated/types/api-batch-v1.ts';
 import type {
   Container,
   PodSpec,
   PodTemplateSpec,
 } from '../../../api/schemas/generated/types/api-core-v1.ts';
-import type { JsonObject } from '../../../api/schemas/protobuf/json-value.ts';
+import { withoutUndefined } from '../../../api/schemas/protobuf/json-value.ts';
 import type { FieldError } from '../../../api/status.ts';
 import { warnOfName, warnOfTemplate } from '../apps/templates.ts';
 import { invalidValue, required } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import { checkUnchanged, isSame } from '../meta/field-checks.ts';
-import { goText } from '../meta/go-syntax.ts';
 import { checkLabelSelector } from '../meta/label-selector.ts';
 import { withChanged, withDefaults } from '../meta/set-defaults.ts';
+import { hasCondition } from './job-conditions.ts';
 import { checkSelector, withSelector } from './job-selector.ts';
-import { checkJobSpec, setJobTemplateDefaults } from './job-spec.ts';
+import { checkJobSpec, setJobTemplateDefaults, warnOfJobSpec } from './job-spec.ts';
 import { checkJobStatus } from './job-status.ts';
-import { warnOfJobSpec } from './job-warnings.ts';
 
 export const jobs = kindStrategy<Job>({
-  name: dnsSubdomain,
   countsGenerations: true,
   hasStatus: true,
   orphansDependents: true,
@@ -63,7 +61,7 @@ function checkJob(job: Job): FieldError[] {
   const { selector } = job.spec;
   return [
     ...checkJobSpec(job.spec, 'spec'),
-    ...(selector ? checkLabelSelector(selector as JsonObject, 'spec.selector') : [required('spec.selector')]),
+    ...(selector ? checkLabelSelector(selector, 'spec.selector') : [required('spec.selector')]),
     ...checkSelector(job),
     ...checkHostNames(job),
   ];
@@ -88,16 +86,15 @@ function checkHostNames({ metadata, spec }: Job): FieldError[] {
  */
 function hasStarted({ spec, status }: Job): boolean {
   if (spec?.suspend !== true) return true;
-  const { startTime, active = 0, conditions = [] } = status ?? {};
-  const hasStopped = conditions.some((one) => one.type === 'Suspended' && one.status === 'True');
-  return active > 0 || (Boolean(startTime) && !hasStopped);
+  const { startTime, active = 0 } = status ?? {};
+  return active > 0 || (Boolean(startTime) && !hasCondition(status ?? {}, 'Suspended'));
 }
 
 function checkFixed(next: JobSpec, old: JobSpec, isStarted: boolean): FieldError[] {
   const template = isStarted ? old.template : withPlacementOf(next.template, old.template);
   return [
     ...checkCompletions(next, old),
-    ...checkUnchanged(next.selector, old.selector, 'spec.selector', () => goText(next.selector)),
+    ...checkUnchanged(next.selector, old.selector, 'spec.selector'),
     ...checkUnchanged(next.template, template, 'spec.template'),
     ...(
       ['completionMode', 'podFailurePolicy', 'backoffLimitPerIndex', 'managedBy', 'successPolicy'] as const
@@ -146,8 +143,4 @@ function withResourcesOf(next: PodSpec, old: PodSpec): PodSpec {
   const from = (sized: readonly Container[] | undefined) => (containers: readonly Container[]) =>
     containers.map((one, index) => ({ ...one, resources: sized?.[index]?.resources }));
   return withChanged(old, { containers: from(next.containers), initContainers: from(next.initContainers) });
-}
-
-function withoutUndefined<T extends object>(object: T): T {
-  return Object.fromEntries(Object.entries(object).filter(([, value]) => value !== undefined)) as T;
 }

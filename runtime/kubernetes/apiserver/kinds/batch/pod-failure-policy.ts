@@ -12,9 +12,8 @@ import type {
   PodFailurePolicyRule,
 } from '../../../api/schemas/generated/types/api-batch-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
-import { duplicate, invalidShown, invalidValue, notSupported, required, tooMany } from '../field-errors.ts';
-import { checkName, inList, repeatedIndexes, when } from '../meta/field-checks.ts';
-import { goText, invalidAsWhole } from '../meta/go-syntax.ts';
+import { duplicate, invalidAsWhole, invalidValue, notSupported, required, tooMany } from '../field-errors.ts';
+import { checkName, inList, repeatTest, when } from '../meta/field-checks.ts';
 
 const maxRules = 20;
 const maxExitCodes = 255;
@@ -73,22 +72,22 @@ function checkExitCodes(
   field: string,
 ): FieldError[] {
   const codes = values ?? [];
-  const [at, shown] = [`${field}.values`, goText(values)];
-  const repeated = repeatedIndexes(codes);
+  const at = `${field}.values`;
+  const repeats = repeatTest<number>();
   const isUnknown = (containerName ?? null) !== null && !containers.has(containerName!);
   const unknown = 'must be one of the container or initContainer names in the pod template';
   return [
     ...checkRequiredOneOf(operator ?? '', operators, `${field}.operator`),
     ...when(isUnknown, invalidValue(`${field}.containerName`, containerName, unknown)),
-    ...when(codes.length === 0, invalidShown(at, shown, 'at least one value is required')),
+    ...when(codes.length === 0, invalidValue(at, values, 'at least one value is required')),
     ...when(codes.length > maxExitCodes, tooMany(at, codes.length, maxExitCodes)),
-    ...inList(codes, at, (code, each, index) => [
+    ...inList(codes, at, (code, each) => [
       ...when(operator === 'In' && code === 0, invalidValue(each, code, 'must not be 0 for the In operator')),
-      ...when(repeated.has(index), duplicate(each, code)),
+      ...when(repeats(code), duplicate(each, code)),
     ]),
     ...when(
       codes.some((code, index) => index > 0 && codes[index - 1]! > code),
-      invalidShown(at, shown, 'must be ordered'),
+      invalidValue(at, values, 'must be ordered'),
     ),
   ];
 }

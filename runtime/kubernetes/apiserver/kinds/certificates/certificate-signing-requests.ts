@@ -13,17 +13,9 @@ import type {
 import type { FieldError } from '../../../api/status.ts';
 import type { UserInfo } from '../../../api/user.ts';
 import type { Strategy } from '../../handlers/served-kind.ts';
-import {
-  forbiddenField,
-  invalidShown,
-  invalidValue,
-  notSupported,
-  required,
-  tooLong,
-} from '../field-errors.ts';
+import { forbiddenField, invalidValue, required, tooLong } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
-import { checkUnique, inList, when } from '../meta/field-checks.ts';
-import { goText } from '../meta/go-syntax.ts';
+import { checkOneOf, checkUnique, inList, when } from '../meta/field-checks.ts';
 import { checkCertificatePem, checkRequestPem } from './pem.ts';
 import { checkConditions, checkConditionsUpdate } from './request-conditions.ts';
 
@@ -64,7 +56,6 @@ const field = 'status.certificate';
 export const certificateSigningRequests: Strategy = {
   ...kindStrategy<CertificateSigningRequest>({
     name: pathSegment,
-    countsGenerations: false,
     hasStatus: true,
     resets: {
       '': ['spec', 'status'],
@@ -146,11 +137,9 @@ function checkSpec(spec: Partial<CertificateSigningRequestSpec>): FieldError[] {
   const short = 'may not specify a duration less than 600 seconds (10 minutes)';
   const legacy = 'the legacy signerName is not allowed via this API version';
   return [
-    ...(wrong === null ? [] : [invalidShown('spec.request', goText(request), wrong)]),
+    ...(wrong === null ? [] : [invalidValue('spec.request', request, wrong)]),
     ...when(wanted.length === 0, required('spec.usages')),
-    ...inList(wanted, 'spec.usages', (usage, field) =>
-      when(!usages.includes(usage), notSupported(field, usage, usages)),
-    ),
+    ...inList(wanted, 'spec.usages', (usage, field) => checkOneOf(usage, field, usages)),
     ...checkUnique(wanted, 'spec.usages', (usage) => usage),
     ...(signerName === legacySigner
       ? [invalidValue('spec.signerName', signerName, legacy)]

@@ -1,24 +1,20 @@
 /** Config maps. (pkg/registry/core/configmap, pkg/apis/core/validation) Pure. */
 
-import { dnsSubdomain } from '../../../api/objects/name-rules.ts';
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
 import type { ConfigMap } from '../../../api/schemas/generated/types/api-core-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
-import type { Strategy } from '../../handlers/served-kind.ts';
 import { invalidValue, tooLong } from '../field-errors.ts';
+import { kindStrategy } from '../kind.ts';
 import { checkName, when } from '../meta/field-checks.ts';
 import { configKey } from '../meta/names.ts';
 import { checkFixedData, sizeOfBase64 } from './fixed-data.ts';
 
 const maxDataBytes = 1024 * 1024;
 
-export const configMaps: Strategy = {
-  name: dnsSubdomain,
-  countsGenerations: false,
-  hasStatus: false,
+export const configMaps = kindStrategy<ApiObject>({
   check,
   checkUpdate: (next, old) => checkFixedData(next, old, ['data', 'binaryData']),
-};
+});
 
 function check(object: ApiObject): readonly FieldError[] {
   const { data = {}, binaryData = {} } = object as unknown as ConfigMap;

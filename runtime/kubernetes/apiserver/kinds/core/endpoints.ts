@@ -2,16 +2,14 @@
  * Endpoints, the older form of endpoint slices. (pkg/registry/core/endpoint, pkg/apis/core/validation) Pure.
  */
 import { dnsLabel, dnsSubdomain, labelKey } from '../../../api/objects/name-rules.ts';
-import type { ApiObject } from '../../../api/objects/object-bytes.ts';
 import type {
   EndpointAddress,
-  EndpointPort,
   EndpointSubset,
   Endpoints,
 } from '../../../api/schemas/generated/types/api-core-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
-import type { Strategy } from '../../handlers/served-kind.ts';
 import { required } from '../field-errors.ts';
+import { kindStrategy } from '../kind.ts';
 import { checkAddress, checkOrdinaryAddress } from '../meta/addresses.ts';
 import {
   checkFilledOneOf,
@@ -26,17 +24,14 @@ import { repackSubsets } from './repack-subsets.ts';
 
 export const protocols = ['SCTP', 'TCP', 'UDP'];
 
-export const endpoints: Strategy = {
-  name: dnsSubdomain,
-  countsGenerations: false,
-  hasStatus: false,
+export const endpoints = kindStrategy<Endpoints>({
   createsOnUpdate: true,
   deprecation: 'v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice',
-  setDefaults: (object) => ({ ...object, ...setDefaults(object as unknown as Endpoints) }),
+  setDefaults: (object) => withChanged(object, { subsets: each(setSubsetDefaults) }),
   prepareCreate: prepare,
   prepareUpdate: prepare,
   check,
-};
+});
 
 /**
  * If an object has more pairs of address and port than this, its subsets are stored as the client sent them.
@@ -52,23 +47,19 @@ function countPairs({ addresses = [], notReadyAddresses = [], ports = [] }: Endp
  * Regroups and sorts the subsets with `repackSubsets`. Invalid objects stay unchanged, so that the errors
  * name the fields as the client sent them.
  */
-function prepare(object: ApiObject): ApiObject {
-  const { subsets } = object as unknown as Endpoints;
+function prepare(object: Endpoints): Endpoints {
+  const { subsets } = object;
   if (subsets === undefined || check(object).length > 0) return object;
   const pairs = subsets.reduce((sum, subset) => sum + countPairs(subset), 0);
   return pairs <= maxSortedPairs ? { ...object, subsets: repackSubsets(subsets) } : object;
 }
 
-function check(object: ApiObject): readonly FieldError[] {
-  return inList((object as unknown as Endpoints).subsets, 'subsets', checkSubset);
+function check(object: Endpoints): readonly FieldError[] {
+  return inList(object.subsets, 'subsets', checkSubset);
 }
 
-function setDefaults(endpointsObject: Endpoints): Pick<Endpoints, 'subsets'> {
-  const { subsets } = endpointsObject;
-  const setPortDefaults = (port: EndpointPort) => withDefaults(port, { protocol: 'TCP' });
-  return subsets === undefined
-    ? {}
-    : { subsets: subsets.map((subset) => withChanged(subset, { ports: each(setPortDefaults) })) };
+function setSubsetDefaults(subset: EndpointSubset): EndpointSubset {
+  return withChanged(subset, { ports: each((port) => withDefaults(port, { protocol: 'TCP' })) });
 }
 
 function checkSubset(subset: EndpointSubset, field: string): readonly FieldError[] {

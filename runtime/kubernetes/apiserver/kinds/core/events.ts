@@ -5,23 +5,22 @@
 
 import { dnsSubdomain, labelKey, pathSegment } from '../../../api/objects/name-rules.ts';
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
+import { isSet } from '../../../api/objects/read-path.ts';
 import type { Event } from '../../../api/schemas/generated/types/api-core-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
-import type { Strategy } from '../../handlers/served-kind.ts';
 import { invalidValue } from '../field-errors.ts';
+import { kindStrategy } from '../kind.ts';
 import { checkFilled, checkName, when } from '../meta/field-checks.ts';
 
 /** Events are deleted after this time, as by default in kube-apiserver (`--event-ttl`). */
 export const eventSeconds = 3600;
 
-export const events: Strategy = {
+export const events = kindStrategy<ApiObject>({
   livesSeconds: eventSeconds,
   name: pathSegment,
-  countsGenerations: false,
-  hasStatus: false,
   createsOnUpdate: true,
   check: (object) => checkEvent(object, 'reportingComponent'),
-};
+});
 
 /**
  * The checks for events of all versions.
@@ -34,13 +33,11 @@ export function checkEvent(
   const event = object as unknown as Event;
   const namespace = event.metadata?.namespace ?? '';
   return [
-    ...(isTimed(event) ? checkTimed(event, namespace, controllerField) : checkUntimed(event, namespace)),
+    ...(isSet(event.eventTime)
+      ? checkTimed(event, namespace, controllerField)
+      : checkUntimed(event, namespace)),
     ...checkName(dnsSubdomain, namespace, 'namespace'),
   ];
-}
-
-function isTimed({ eventTime }: Event): boolean {
-  return eventTime !== undefined && eventTime !== null;
 }
 
 function checkUntimed({ involvedObject }: Event, namespace: string): readonly FieldError[] {

@@ -3,7 +3,7 @@
  * Pure.
  */
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
-import { isSameJson, type JsonValue } from '../../../api/schemas/protobuf/json-value.ts';
+import { isSameJson } from '../../../api/schemas/protobuf/json-value.ts';
 import type { FieldError } from '../../../api/status.ts';
 import { forbiddenField } from '../field-errors.ts';
 import { when } from '../meta/field-checks.ts';
@@ -19,7 +19,7 @@ export function checkFixedData(
   return [
     ...when(next.immutable !== true, forbiddenField('immutable', why)),
     ...fields
-      .filter((name) => !isSameJson((next[name] ?? {}) as JsonValue, (old[name] ?? {}) as JsonValue))
+      .filter((name) => !isSameJson(next[name] ?? {}, old[name] ?? {}))
       .map((name) => forbiddenField(name, why)),
   ];
 }

@@ -1,31 +1,25 @@
 /** Limit ranges: how much a single object of a namespace may request. (pkg/apis/core/validation) Pure. */
 
-import { dnsSubdomain, labelKey } from '../../../api/objects/name-rules.ts';
+import { labelKey } from '../../../api/objects/name-rules.ts';
 import { compareQuantities, nanosOf, type Quantities, roundUpToMilli } from '../../../api/quantities.ts';
 import type { LimitRange, LimitRangeItem } from '../../../api/schemas/generated/types/api-core-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
-import type { Strategy } from '../../handlers/served-kind.ts';
 import { forbiddenField, invalidValue, required } from '../field-errors.ts';
+import { kindStrategy } from '../kind.ts';
 import { checkUnique, inList, when } from '../meta/field-checks.ts';
+import { each, withChanged } from '../meta/set-defaults.ts';
 import { checkContainerResourceName, checkResourceName, mayOvercommit } from './resource-names.ts';
 
-export const limitRanges: Strategy = {
-  name: dnsSubdomain,
-  countsGenerations: false,
-  hasStatus: false,
+export const limitRanges = kindStrategy<LimitRange>({
   createsOnUpdate: true,
-  setDefaults: (object) => {
-    const { spec } = object as unknown as LimitRange;
-    return spec === undefined
-      ? object
-      : { ...object, spec: { ...spec, limits: spec.limits?.map(setDefaults) } };
-  },
+  setDefaults: (object) =>
+    withChanged(object, { spec: (spec) => withChanged(spec, { limits: each(setDefaults) }) }),
   check: (object) => {
-    const limits = (object as unknown as LimitRange).spec?.limits ?? [];
+    const limits = object.spec?.limits ?? [];
     const types = checkUnique(limits, 'spec.limits', ({ type }) => type, '.type');
     return [...inList(limits, 'spec.limits', checkItem), ...types];
   },
-};
+});
 
 const lists = ['max', 'min', 'default', 'defaultRequest', 'maxLimitRequestRatio'] as const;
 
@@ -95,37 +89,26 @@ function checkResourceLimits(
   const [min, max, ratio] = [pick(item.min), pick(item.max), pick(item.maxLimitRequestRatio)];
   const limit = isOfPods ? undefined : pick(item.default);
   const request = isOfPods ? undefined : pick(item.defaultRequest);
-  const isAbove = (a: string | undefined, b: string | undefined): boolean =>
-    a !== undefined && b !== undefined && compareQuantities(a, b) > 0;
   const wrong = (name: string, value: unknown, why: string): FieldError =>
     invalidValue(`${field}.${name}[${key}]`, value, why);
+  const values = { min, max, default: limit, 'default limit': limit, 'default request': request };
+  const checkOrder = (
+    name: (typeof lists)[number],
+    lower: keyof typeof values,
+    higher: keyof typeof values,
+  ) => {
+    const [a, b] = [values[lower], values[higher]];
+    if (a === undefined || b === undefined || compareQuantities(a, b) <= 0) return [];
+    return [wrong(name, pick(item[name]), `${lower} value ${a} is greater than ${higher} value ${b}`)];
+  };
   const differs = limit !== undefined && request !== undefined && compareQuantities(limit, request) !== 0;
   return [
-    ...when(isAbove(min, max), wrong('min', min, `min value ${min} is greater than max value ${max}`)),
-    ...when(
-      isAbove(min, request),
-      wrong('defaultRequest', request, `min value ${min} is greater than default request value ${request}`),
-    ),
-    ...when(
-      isAbove(request, max),
-      wrong('defaultRequest', request, `default request value ${request} is greater than max value ${max}`),
-    ),
-    ...when(
-      isAbove(request, limit),
-      wrong(
-        'defaultRequest',
-        request,
-        `default request value ${request} is greater than default limit value ${limit}`,
-      ),
-    ),
-    ...when(
-      isAbove(min, limit),
-      wrong('default', min, `min value ${min} is greater than default value ${limit}`),
-    ),
-    ...when(
-      isAbove(limit, max),
-      wrong('default', max, `default value ${limit} is greater than max value ${max}`),
-    ),
+    ...checkOrder('min', 'min', 'max'),
+    ...checkOrder('defaultRequest', 'min', 'default request'),
+    ...checkOrder('defaultRequest', 'default request', 'max'),
+    ...checkOrder('defaultRequest', 'default request', 'default limit'),
+    ...checkOrder('default', 'min', 'default'),
+    ...checkOrder('default', 'default', 'max'),
     ...checkRatio(ratio, min, max, `${field}.maxLimitRequestRatio[${key}]`),
     ...when(
       !mayOvercommit(key) && differs,

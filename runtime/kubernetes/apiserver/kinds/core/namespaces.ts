@@ -6,8 +6,8 @@
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
 import type { Namespace } from '../../../api/schemas/generated/types/api-core-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
-import type { Strategy } from '../../handlers/served-kind.ts';
 import { invalidValue } from '../field-errors.ts';
+import { kindStrategy } from '../kind.ts';
 import { checkName, when } from '../meta/field-checks.ts';
 import { finalizerName, namespaceName } from '../meta/names.ts';
 
@@ -15,9 +15,8 @@ const nameLabel = 'kubernetes.io/metadata.name';
 /** This finalizer keeps a namespace until the namespace controller has deleted everything in it. */
 const ownFinalizer = 'kubernetes';
 
-export const namespaces: Strategy = {
+export const namespaces = kindStrategy<ApiObject>({
   name: namespaceName,
-  countsGenerations: false,
   hasStatus: true,
   resets: { '': ['status'], status: ['spec'], finalize: ['status'] },
   setDefaults,
@@ -31,7 +30,7 @@ export const namespaces: Strategy = {
   },
   isHeld: (object) => ((object as unknown as Namespace).spec?.finalizers ?? []).length > 0,
   markDeleted: (object) => ({ ...object, status: { ...(object.status as object), phase: 'Terminating' } }),
-};
+});
 
 function checkFinalizers(object: ApiObject): readonly FieldError[] {
   const { spec } = object as unknown as Namespace;

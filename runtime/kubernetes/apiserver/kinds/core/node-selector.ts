@@ -9,8 +9,9 @@ import type {
   NodeSelectorTerm,
 } from '../../../api/schemas/generated/types/api-core-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
-import { forbiddenField, invalidValue, required } from '../field-errors.ts';
+import { invalidValue, required } from '../field-errors.ts';
 import { checkName, inList, when } from '../meta/field-checks.ts';
+import { checkSelectorOperator } from '../meta/label-selector.ts';
 
 export function checkNodeSelector(selector: NodeSelector, field: string): readonly FieldError[] {
   const { nodeSelectorTerms: terms } = selector;
@@ -39,28 +40,13 @@ function checkValues({ values }: NodeSelectorRequirement, field: string): readon
   return inList(values, `${field}.values`, (value, at) => checkName(labelValueOf, value, at));
 }
 
-function checkOperator(requirement: NodeSelectorRequirement, field: string): readonly FieldError[] {
-  const { operator, values = [] } = requirement;
-  const at = `${field}.values`;
-  switch (operator) {
-    case 'In':
-    case 'NotIn':
-      return when(values.length === 0, required(at, "must be specified when `operator` is 'In' or 'NotIn'"));
-    case 'Exists':
-    case 'DoesNotExist':
-      return when(
-        values.length > 0,
-        forbiddenField(at, "may not be specified when `operator` is 'Exists' or 'DoesNotExist'"),
-      );
-    case 'Gt':
-    case 'Lt':
-      return when(
-        values.length !== 1,
-        required(at, "must be specified single value when `operator` is 'Lt' or 'Gt'"),
-      );
-    default:
-      return [invalidValue(`${field}.operator`, operator ?? '', 'not a valid selector operator')];
-  }
+function checkOperator(
+  { operator, values = [] }: NodeSelectorRequirement,
+  field: string,
+): readonly FieldError[] {
+  if (operator !== 'Gt' && operator !== 'Lt') return checkSelectorOperator(operator ?? '', values, field);
+  const why = "must be specified single value when `operator` is 'Lt' or 'Gt'";
+  return when(values.length !== 1, required(`${field}.values`, why));
 }
 
 /** Checks a requirement for a field of the node. Only the field `metadata.name` is allowed. */

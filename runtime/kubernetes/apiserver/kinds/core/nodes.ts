@@ -3,23 +3,17 @@
  * (pkg/registry/core/node, pkg/apis/core/validation) Pure.
  */
 import { readRange } from '../../../../base/ip-address.ts';
-import { dnsSubdomain } from '../../../api/objects/name-rules.ts';
-import type { ApiObject } from '../../../api/objects/object-bytes.ts';
 import { type Quantities, roundUpToMilli } from '../../../api/quantities.ts';
-import type { Node, NodeSpec } from '../../../api/schemas/generated/types/api-core-v1.ts';
+import type { Node, Taint } from '../../../api/schemas/generated/types/api-core-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
-import type { Strategy } from '../../handlers/served-kind.ts';
-import { duplicate, forbiddenField, invalidShown, invalidValue } from '../field-errors.ts';
+import { duplicate, forbiddenField, invalidValue, required } from '../field-errors.ts';
+import { kindStrategy } from '../kind.ts';
 import { checkRangeOfAddresses, isDualStack } from '../meta/addresses.ts';
-import { checkUnique, inList, when } from '../meta/field-checks.ts';
-import { goText } from '../meta/go-syntax.ts';
-import { checkNodeAnnotations } from './node-annotations.ts';
+import { checkUnique, inList, repeatTest, when } from '../meta/field-checks.ts';
 import { checkQuantity } from './resource-names.ts';
 import { checkTaints } from './taints.ts';
 
-export const nodes: Strategy = {
-  name: dnsSubdomain,
-  countsGenerations: false,
+export const nodes = kindStrategy<Node>({
   hasStatus: true,
   takesFirstStatus: true,
   setDefaults,
@@ -27,22 +21,23 @@ export const nodes: Strategy = {
   prepareUpdate: withoutConfigSource,
   prepareStatusUpdate: withoutOldStatus,
   check,
-  checkUpdate: (next, old) => [...checkFixed(next, old), ...checkAddresses(next as unknown as Node)],
+  checkUpdate: (next, old) => [...checkFixed(next, old), ...checkAddresses(next)],
   checkStatusUpdate: (next) => [
-    ...checkNodeAnnotations(annotationsOf(next)),
-    ...checkResources(next as unknown as Node),
-    ...checkFeatures(next as unknown as Node),
-    ...checkAddresses(next as unknown as Node),
+    ...checkNodeAnnotations(next.metadata?.annotations ?? {}),
+    ...checkResources(next),
+    ...checkFeatures(next),
+    ...checkAddresses(next),
   ],
-  warn,
-};
+  warn: ({ spec }) =>
+    spec?.externalID ? ['spec.externalID: this field is deprecated, and is unused by Kubernetes'] : [],
+});
 
 /**
  * Makes `podCIDR` equal to the first item of `podCIDRs`, even if the client wrote only one of these fields.
  * Also rounds `capacity` and `allocatable`. The default of `allocatable` is `capacity`.
  */
-function setDefaults(object: ApiObject): ApiObject {
-  const { spec = {}, status = {} } = object as unknown as Node;
+function setDefaults(object: Node): Node {
+  const { spec = {}, status = {} } = object;
   const { podCIDR = '', podCIDRs = [] } = spec;
   const ranges = podCIDR !== '' && podCIDRs[0] !== podCIDR ? [podCIDR] : podCIDRs;
   const capacity = status.capacity && roundUpToMilli(status.capacity);
@@ -55,31 +50,26 @@ function setDefaults(object: ApiObject): ApiObject {
 }
 
 /** Removes `configSource`, which kubelets no longer use. */
-function withoutConfigSource(object: ApiObject): ApiObject {
-  const { configSource: _, ...spec } = ((object as unknown as Node).spec ?? {}) as NodeSpec;
+function withoutConfigSource(object: Node): Node {
+  const { configSource: _, ...spec } = object.spec ?? {};
   return { ...object, spec };
 }
 
 /** Removes `config`, which reported how a kubelet used `configSource`. */
-function withoutOldStatus(object: ApiObject): ApiObject {
-  const { config: _, ...status } = (object as unknown as Node).status ?? {};
+function withoutOldStatus(object: Node): Node {
+  const { config: _, ...status } = object.status ?? {};
   return { ...object, status };
 }
 
-function check(object: ApiObject): readonly FieldError[] {
-  const node = object as unknown as Node;
+function check(node: Node): readonly FieldError[] {
   return [
-    ...checkNodeAnnotations(annotationsOf(object)),
+    ...checkNodeAnnotations(node.metadata?.annotations ?? {}),
     // The kube-apiserver uses this odd field name.
     ...checkTaints(node.spec?.taints, 'metadata.taints'),
     ...checkResources(node),
     ...checkFeatures(node),
     ...checkPodRanges(node.spec?.podCIDRs ?? []),
   ];
-}
-
-function annotationsOf({ metadata }: ApiObject): Readonly<Record<string, string>> {
-  return (metadata.annotations ?? {}) as Readonly<Record<string, string>>;
 }
 
 function checkResources({ status }: Node): readonly FieldError[] {
@@ -113,18 +103,12 @@ function checkPodRanges(ranges: readonly string[]): readonly FieldError[] {
   const isTooMany = ranges.length > 2 || (ranges.length === 2 && !isDualStack(families));
   return [
     ...inList(ranges, field, checkRangeOfAddresses),
-    ...when(
-      isTooMany,
-      invalidShown(field, goText(ranges), 'may specify no more than one CIDR for each IP family'),
-    ),
+    ...when(isTooMany, invalidValue(field, ranges, 'may specify no more than one CIDR for each IP family')),
   ];
 }
 
-function checkFixed(next: ApiObject, old: ApiObject): readonly FieldError[] {
-  const [after, before] = [next, old].map((node) => (node as unknown as Node).spec ?? {}) as [
-    NodeSpec,
-    NodeSpec,
-  ];
+function checkFixed(next: Node, old: Node): readonly FieldError[] {
+  const [after, before] = [next.spec ?? {}, old.spec ?? {}];
   const ranges = before.podCIDRs ?? [];
   const hasMoved = ranges.length > 0 && ranges.join() !== (after.podCIDRs ?? []).join();
   const providerId = before.providerID ?? '';
@@ -145,18 +129,67 @@ function checkFixed(next: ApiObject, old: ApiObject): readonly FieldError[] {
 }
 
 function checkAddresses({ status }: Node): readonly FieldError[] {
-  const seen = new Set<string>();
-  return inList(status?.addresses, 'status.addresses', (address, at) => {
-    const key = `${address.type}\0${address.address}`;
-    const isRepeated = seen.has(key);
-    seen.add(key);
-    return when(isRepeated, duplicate(at, address));
-  });
+  const repeats = repeatTest();
+  return inList(status?.addresses, 'status.addresses', (address, at) =>
+    when(repeats(`${address.type}\0${address.address}`), duplicate(at, address)),
+  );
 }
 
-function warn(object: ApiObject): readonly string[] {
-  const { spec } = object as unknown as Node;
+const field = 'metadata.annotations';
+const taintsKey = 'scheduler.alpha.kubernetes.io/taints';
+const avoidKey = 'scheduler.alpha.kubernetes.io/preferAvoidPods';
+
+/**
+ * The checked part of an entry in `preferAvoidPods`. Any client can write the annotation, so any field may be
+ * missing.
+ */
+interface AvoidedPod {
+  readonly podSignature?: { readonly podController?: { readonly controller?: boolean } | null } | null;
+}
+
+/**
+ * Checks two old node annotations. `spec.taints` has replaced them, but kube-apiserver still checks them.
+ * (pkg/apis/core/validation, ValidateNodeSpecificAnnotations)
+ */
+function checkNodeAnnotations(annotations: Readonly<Record<string, string>>): readonly FieldError[] {
   return [
-    ...(spec?.externalID ? ['spec.externalID: this field is deprecated, and is unused by Kubernetes'] : []),
+    ...checkAnnotation(annotations, taintsKey, field, (taints) => {
+      if (!isListOfObjects(taints)) throw new TypeError('must be a JSON list of taints');
+      return checkTaints(taints as unknown as readonly Taint[], `${field}.${taintsKey}`);
+    }),
+    ...checkAnnotation(annotations, avoidKey, `${field}.AvoidPods`, (avoid) => {
+      const { preferAvoidPods: entries = [] } = avoid as { readonly preferAvoidPods?: unknown };
+      if (!isListOfObjects(entries)) throw new TypeError('preferAvoidPods must be a list of objects');
+      return inList(entries as readonly AvoidedPod[], `${field}.${avoidKey}`, checkAvoided);
+    }),
   ];
+}
+
+/** @param at the field that the error names if the annotation cannot be read */
+function checkAnnotation(
+  annotations: Readonly<Record<string, string>>,
+  key: string,
+  at: string,
+  check: (value: object) => readonly FieldError[],
+): readonly FieldError[] {
+  const text = annotations[key] ?? '';
+  if (text === '') return [];
+  try {
+    const value: unknown = JSON.parse(text);
+    if (typeof value !== 'object' || value === null) throw new TypeError('must be a JSON object or list');
+    return check(value);
+  } catch (error) {
+    return [invalidValue(at, key, (error as Error).message)];
+  }
+}
+
+function isListOfObjects(value: unknown): value is readonly object[] {
+  return Array.isArray(value) && value.every((item) => typeof item === 'object' && item !== null);
+}
+
+function checkAvoided({ podSignature }: AvoidedPod, at: string): readonly FieldError[] {
+  const controller = podSignature?.podController;
+  if (!controller) return [required(`${at}.PodSignature`)];
+  if (controller.controller === true) return [];
+  return [invalidValue(`${at}.PodSignature.PodController.Controller`, false, 'must point to a controller')];
 }

@@ -3,9 +3,9 @@
  * (pkg/apis/core/helper) Pure.
  */
 import { labelKey } from '../../../api/objects/name-rules.ts';
-import { compareQuantities, nanosOf, type Quantities } from '../../../api/quantities.ts';
+import { compareQuantities, isWholeQuantity, nanosOf, type Quantities } from '../../../api/quantities.ts';
 import type { FieldError } from '../../../api/status.ts';
-import { invalidShown, invalidValue } from '../field-errors.ts';
+import { invalidValue } from '../field-errors.ts';
 import { when } from '../meta/field-checks.ts';
 
 const ofContainers = ['cpu', 'memory', 'ephemeral-storage'];
@@ -80,7 +80,7 @@ export function checkQuantity(name: string, quantity: string, field: string): re
     ...checkNotNegativeQuantity(quantity, field),
     ...when(
       isCounted && nanosOf(quantity) % 1_000_000_000n !== 0n,
-      invalidShown(field, JSON.stringify(quantity), 'must be an integer'),
+      invalidValue(field, quantity, 'must be an integer'),
     ),
   ];
 }
@@ -108,4 +108,17 @@ export function checkQuantities(
  */
 export function isExtended(name: string): boolean {
   return !isNative(name) && !name.startsWith('requests.') && labelKey(`requests.${name}`).length === 0;
+}
+
+/** For a resource that is counted in bytes. */
+export function warnOfFraction(
+  quantities: Quantities | undefined,
+  name: string,
+  field: string,
+): readonly string[] {
+  const quantity = quantities?.[name];
+  if (quantity === undefined || isWholeQuantity(quantity)) return [];
+  return [
+    `${field}[${name}]: fractional byte value ${JSON.stringify(quantity)} is invalid, must be an integer`,
+  ];
 }

@@ -1,8 +1,6 @@
 /**
  * Resource quotas: how much all objects of a namespace may request together. (pkg/apis/core/validation) Pure.
  */
-import { dnsSubdomain } from '../../../api/objects/name-rules.ts';
-import type { ApiObject } from '../../../api/objects/object-bytes.ts';
 import { compareQuantities, roundUpToMilli } from '../../../api/quantities.ts';
 import type {
   ResourceQuota,
@@ -10,22 +8,21 @@ import type {
   ScopedResourceSelectorRequirement,
 } from '../../../api/schemas/generated/types/api-core-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
-import type { Strategy } from '../../handlers/served-kind.ts';
 import { invalidShown, invalidValue, required } from '../field-errors.ts';
+import { kindStrategy } from '../kind.ts';
 import { when } from '../meta/field-checks.ts';
 import { goText } from '../meta/go-syntax.ts';
+import { withChanged } from '../meta/set-defaults.ts';
 import { checkQuantities, checkQuotaResourceName, isQuotaResource } from './resource-names.ts';
 
-export const resourceQuotas: Strategy = {
-  name: dnsSubdomain,
-  countsGenerations: false,
+export const resourceQuotas = kindStrategy<ResourceQuota>({
   hasStatus: true,
   setDefaults,
-  check: (object) => checkSpec((object as unknown as ResourceQuota).spec ?? {}),
+  check: (object) => checkSpec(object.spec ?? {}),
   checkUpdate: checkScopesKept,
-  checkStatusUpdate: (next) => checkStatus(next as unknown as ResourceQuota),
-  warn: (object, old) => (old === null ? warnOfLimits(object as ResourceQuota) : []),
-};
+  checkStatusUpdate: checkStatus,
+  warn: (object, old) => (old === null ? warnOfLimits(object) : []),
+});
 
 const scopes = [
   'Terminating',
@@ -51,12 +48,11 @@ const ofPods = new Set([
   'pods',
 ]);
 
-function setDefaults(object: ApiObject): ApiObject {
-  const { spec, status } = object as unknown as ResourceQuota;
-  const rounded = <T extends { hard?: Readonly<Record<string, string>> | undefined }>(part: T | undefined) =>
-    part?.hard === undefined ? part : { ...part, hard: roundUpToMilli(part.hard) };
-  const used = status?.used === undefined ? {} : { used: roundUpToMilli(status.used) };
-  return { ...object, spec: rounded(spec), status: { ...rounded(status), ...used } };
+function setDefaults(quota: ResourceQuota): ResourceQuota {
+  return withChanged(quota, {
+    spec: (spec) => withChanged(spec, { hard: roundUpToMilli }),
+    status: (status) => withChanged(status, { hard: roundUpToMilli, used: roundUpToMilli }),
+  });
 }
 
 function checkSpec(spec: ResourceQuotaSpec): readonly FieldError[] {
@@ -120,7 +116,7 @@ function checkOperator(
     case 'Exists':
     case 'DoesNotExist': {
       const sentence = "must be no value when `operator` is 'Exist' or 'DoesNotExist' for scope selector";
-      const error = invalidShown(`${field}.values`, goText(values), sentence);
+      const error = invalidValue(`${field}.values`, values, sentence);
       return [...ofScope, ...when(values.length > 0, error)];
     }
     default:
@@ -141,13 +137,10 @@ function contradictions(given: readonly string[]): readonly unknown[] {
   return opposites.filter((pair) => pair.every((scope) => given.includes(scope)));
 }
 
-function checkScopesKept(next: ApiObject, old: ApiObject): readonly FieldError[] {
-  const scopesOf = (object: ApiObject): readonly string[] =>
-    (object as unknown as ResourceQuota).spec?.scopes ?? [];
-  const [after, before] = [new Set(scopesOf(next)), new Set(scopesOf(old))];
-  const isSame = after.size === before.size && [...after].every((scope) => before.has(scope));
-  const shown = goText(scopesOf(next));
-  return when(!isSame, invalidShown('spec.scopes', shown, 'field is immutable'));
+function checkScopesKept(next: ResourceQuota, old: ResourceQuota): readonly FieldError[] {
+  const after = next.spec?.scopes ?? [];
+  const changed = new Set(after).symmetricDifference(new Set(old.spec?.scopes));
+  return when(changed.size > 0, invalidValue('spec.scopes', after, 'field is immutable'));
 }
 
 function checkStatus({ status }: ResourceQuota): readonly FieldError[] {

@@ -3,12 +3,11 @@
  * Pure.
  */
 
-import { dnsSubdomain } from '../../../api/objects/name-rules.ts';
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
 import type { Secret } from '../../../api/schemas/generated/types/api-core-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
-import type { Strategy } from '../../handlers/served-kind.ts';
 import { invalidValue, required, tooLong } from '../field-errors.ts';
+import { kindStrategy } from '../kind.ts';
 import { checkName, when } from '../meta/field-checks.ts';
 import { configKey } from '../meta/names.ts';
 import { checkFixedData, sizeOfBase64 } from './fixed-data.ts';
@@ -16,10 +15,7 @@ import { checkFixedData, sizeOfBase64 } from './fixed-data.ts';
 const maxDataBytes = 1024 * 1024;
 const accountAnnotation = 'kubernetes.io/service-account.name';
 
-export const secrets: Strategy = {
-  name: dnsSubdomain,
-  countsGenerations: false,
-  hasStatus: false,
+export const secrets = kindStrategy<ApiObject>({
   setDefaults,
   check,
   checkUpdate: (next, old) => [
@@ -27,7 +23,7 @@ export const secrets: Strategy = {
     ...checkFixedData(next, old, ['data']),
   ],
   warn: (object) => warnOfPair(object as unknown as Secret),
-};
+});
 
 /**
  * Moves `stringData` into `data`, where it overrides existing keys. `stringData` can only be written, not

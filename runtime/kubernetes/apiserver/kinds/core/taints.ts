@@ -3,24 +3,28 @@ import { labelKey, labelValueOf } from '../../../api/objects/name-rules.ts';
 import type { Taint, Toleration } from '../../../api/schemas/generated/types/api-core-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
 import { invalidValue } from '../field-errors.ts';
-import { checkFilledOneOf, checkName, checkOneOf, inList, when } from '../meta/field-checks.ts';
+import {
+  checkFilledOneOf,
+  checkName,
+  checkNameOnce,
+  checkOneOf,
+  inList,
+  repeatTest,
+  when,
+} from '../meta/field-checks.ts';
 import { goStruct } from '../meta/go-syntax.ts';
 
 const effects = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'];
 
 export function checkTaints(taints: readonly Taint[] | undefined, field: string): readonly FieldError[] {
-  const seen = new Set<string>();
+  const repeats = repeatTest();
   return inList(taints, field, (taint, at) => {
     const { key, value = '', effect } = taint;
-    const pair = `${key}\0${effect}`;
-    const isRepeated = seen.has(pair);
-    seen.add(pair);
-    const why = labelValueOf(value);
     return [
       ...checkName(labelKey, key, `${at}.key`),
-      ...when(why.length > 0, invalidValue(`${at}.value`, value, why.join(';'))),
+      ...checkNameOnce(labelValueOf, value, `${at}.value`, ';'),
       ...checkFilledOneOf(effect, `${at}.effect`, effects),
-      ...when(isRepeated, {
+      ...when(repeats(`${key}\0${effect}`), {
         reason: 'FieldValueDuplicate',
         field: at,
         message: `Duplicate value: ${showTaint(taint)}: taints must be unique by key and effect pair`,
@@ -58,10 +62,7 @@ function checkToleration(toleration: Toleration, field: string): readonly FieldE
 }
 
 function checkOperator({ operator = '', value = '' }: Toleration, field: string): readonly FieldError[] {
-  if (operator === '' || operator === 'Equal') {
-    const why = labelValueOf(value);
-    return when(why.length > 0, invalidValue(field, value, why.join(';')));
-  }
+  if (operator === '' || operator === 'Equal') return checkNameOnce(labelValueOf, value, field, ';');
   if (operator !== 'Exists') return checkOneOf(operator, field, ['Equal', 'Exists']);
   return when(value !== '', invalidValue(field, value, "value must be empty when `operator` is 'Exists'"));
 }

@@ -4,8 +4,7 @@ import type { JsonObject } from '../../../api/schemas/protobuf/json-value.ts';
 import { created, describeErrors, errorsOfNew, withDefaults } from '../testing/strategy-steps.ts';
 import { endpoints } from './endpoints.ts';
 import { events } from './events.ts';
-import { checkPodTemplate, setPodTemplateDefaults } from './pod-template.ts';
-import { podTemplates } from './pod-templates.ts';
+import { checkPodTemplate, podTemplates, setPodTemplateDefaults } from './pod-template.ts';
 import { replicationControllers } from './replication-controllers.ts';
 
 const metadata = { name: 'a', namespace: 'd' };

@@ -8,12 +8,12 @@ import type {
 } from '../../../api/schemas/generated/types/api-discovery-v1.ts';
 import { stringifyJson } from '../../../api/schemas/json-text.ts';
 import type { FieldError } from '../../../api/status.ts';
-import { duplicate, invalidValue, notSupported, required, tooMany } from '../field-errors.ts';
-import { withRaisedGeneration } from '../generation.ts';
+import { duplicate, invalidValue, required, tooMany } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import { canonicalAddress, checkOrdinaryAddress } from '../meta/addresses.ts';
 import { checkQualifiedDomain } from '../meta/domain-names.ts';
 import {
+  checkFilledOneOf,
   checkName,
   checkOptionalOneOf,
   checkUnchanged,
@@ -21,11 +21,12 @@ import {
   inList,
   inShortList,
   isSame,
-  repeatedIndexes,
+  repeatTest,
   when,
 } from '../meta/field-checks.ts';
 import { checkLabels } from '../meta/label-selector.ts';
 import { each, withChanged } from '../meta/set-defaults.ts';
+import { withRaisedGeneration } from '../metadata-updates.ts';
 
 const limits = {
   endpoints: 1000,
@@ -38,14 +39,12 @@ const limits = {
 const families = ['FQDN', 'IPv4', 'IPv6'];
 
 export const endpointSlices = kindStrategy<EndpointSlice>({
-  name: dnsSubdomain,
   countsGenerations: true,
-  hasStatus: false,
   setDefaults: (object) => withChanged(object, { ports: each(setPortDefaults) }),
   prepareCreate: (object) => withChanged(object, { endpoints: each(withoutTopology) }),
   prepareUpdate: (next, old) => withCountedLabels(withKnownTopology(next, old), old),
   check: (object) => [
-    ...checkFamily(object.addressType ?? ''),
+    ...checkFilledOneOf(object.addressType, 'addressType', families),
     ...checkEndpoints(object),
     ...checkPorts(object.ports ?? []),
   ],
@@ -79,11 +78,6 @@ function withKnownTopology(next: EndpointSlice, old: EndpointSlice): EndpointSli
 function withCountedLabels(next: EndpointSlice, old: EndpointSlice): EndpointSlice {
   if (isSame(next.metadata?.labels ?? {}, old.metadata?.labels ?? {})) return next;
   return withRaisedGeneration(next, old);
-}
-
-function checkFamily(family: string): FieldError[] {
-  if (family === '') return [required('addressType')];
-  return when(!families.includes(family), notSupported('addressType', family, families));
 }
 
 function checkEndpoints({ endpoints, addressType }: EndpointSlice): FieldError[] {
@@ -137,26 +131,22 @@ function checkTopology(endpoint: Endpoint, field: string): FieldError[] {
 
 function checkZones(zones: readonly string[], field: string): FieldError[] {
   if (zones.length > limits.zones) return [tooMany(field, zones.length, limits.zones)];
-  const repeated = repeatedIndexes(zones);
-  return inList(zones, field, (zone, at, index) => [
-    ...when(repeated.has(index), duplicate(`${at}.name`, zone)),
+  const repeats = repeatTest();
+  return inList(zones, field, (zone, at) => [
+    ...when(repeats(zone), duplicate(`${at}.name`, zone)),
     ...checkName(labelValueOf, zone, `${at}.name`),
   ]);
 }
 
 function checkPorts(ports: readonly EndpointPort[]): FieldError[] {
   if (ports.length > limits.ports) return [tooMany('ports', ports.length, limits.ports)];
-  const names = ports.map(({ name }) => name ?? '');
-  const repeated = repeatedIndexes(names);
-  return inList(ports, 'ports', ({ protocol, appProtocol }, field, index) => {
-    const name = names[index]!;
-    return [
-      ...(name === '' ? [] : checkName(dnsLabel, name, `${field}.name`)),
-      ...when(repeated.has(index), duplicate(`${field}.name`, name)),
-      ...((protocol ?? null) === null
-        ? [required(`${field}.protocol`)]
-        : checkOptionalOneOf(protocol, `${field}.protocol`, ['SCTP', 'TCP', 'UDP'])),
-      ...(typeof appProtocol === 'string' ? checkName(labelKey, appProtocol, `${field}.appProtocol`) : []),
-    ];
-  });
+  const repeats = repeatTest();
+  return inList(ports, 'ports', ({ name = '', protocol, appProtocol }, field) => [
+    ...(name === '' ? [] : checkName(dnsLabel, name, `${field}.name`)),
+    ...when(repeats(name), duplicate(`${field}.name`, name)),
+    ...((protocol ?? null) === null
+      ? [required(`${field}.protocol`)]
+      : checkOptionalOneOf(protocol, `${field}.protocol`, ['SCTP', 'TCP', 'UDP'])),
+    ...(typeof appProtocol === 'string' ? checkName(labelKey, appProtocol, `${field}.appProtocol`) : []),
+  ]);
 }

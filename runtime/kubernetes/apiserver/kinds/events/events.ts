@@ -2,7 +2,6 @@
  * Events of `events.k8s.io`. They require more fields than events of the core group. Besides the metadata, an
  * update can change only `series`. (pkg/apis/core/validation/events.go) Pure.
  */
-import { dnsSubdomain } from '../../../api/objects/name-rules.ts';
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
 import type { Event } from '../../../api/schemas/generated/types/api-core-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
@@ -32,9 +31,6 @@ const fixed = [
  */
 export const events = kindStrategy<ApiObject>({
   livesSeconds: eventSeconds,
-  name: dnsSubdomain,
-  countsGenerations: false,
-  hasStatus: false,
   createsOnUpdate: true,
   check: (event) => checkEvent(asCore(event) as unknown as ApiObject, 'reportingController'),
   checkCreate: (event) => checkNew(asCore(event)),

@@ -10,9 +10,9 @@ import type {
   Subject,
 } from '../../../api/schemas/generated/types/api-flowcontrol-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
-import { forbiddenField, invalidShown, invalidValue, notSupported, required } from '../field-errors.ts';
-import { checkFilled, checkFilledName, checkName, inList, when } from '../meta/field-checks.ts';
-import { goText, notSupportedGo } from '../meta/go-syntax.ts';
+import { forbiddenField, invalidValue, notSupported, notSupportedGo, required } from '../field-errors.ts';
+import { checkFilled, checkFilledName, checkName, checkStar, inList, when } from '../meta/field-checks.ts';
+import { goText } from '../meta/go-syntax.ts';
 
 const verbs = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'proxy', 'update', 'watch'];
 
@@ -104,11 +104,6 @@ function checkVerbs(list: readonly string[], field: string): readonly FieldError
   if (list.length === 0) return [required(field, 'verbs must contain at least one value')];
   if (list.includes('*')) return checkStar(list, field, 'verbs');
   return when(!list.every((verb) => verbs.includes(verb)), notSupportedGo(field, goText(list), verbs));
-}
-
-function checkStar(list: readonly string[], field: string, what: string): readonly FieldError[] {
-  const why = `if '*' is present, must not specify other ${what}`;
-  return when(list.length > 1 && list.includes('*'), invalidShown(field, goText(list), why));
 }
 
 function checkPath(path: string, field: string): readonly FieldError[] {

@@ -2,12 +2,11 @@
 import { dnsSubdomain } from '../../../api/objects/name-rules.ts';
 import type { FlowSchema, FlowSchemaSpec } from '../../../api/schemas/generated/types/api-flowcontrol-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
-import { invalidShown, invalidValue, notSupported, required } from '../field-errors.ts';
+import { invalidValue, required } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
-import { checkName, inList, isSame, when } from '../meta/field-checks.ts';
-import { goText } from '../meta/go-syntax.ts';
+import { checkName, checkOneOf, inList, isSame, when } from '../meta/field-checks.ts';
 import { withChanged } from '../meta/set-defaults.ts';
-import { keepMetadata } from '../status-metadata.ts';
+import { keepMetadata } from '../metadata-updates.ts';
 import { checkConditionTypes } from './conditions.ts';
 import { mandatoryFlowSchemas } from './default-objects.ts';
 import { checkRule } from './flow-rules.ts';
@@ -17,7 +16,6 @@ const maxPrecedence = 10_000;
 const methods = ['ByNamespace', 'ByUser'];
 
 export const flowSchemas = kindStrategy<FlowSchema>({
-  name: dnsSubdomain,
   countsGenerations: true,
   hasStatus: true,
   resets: { '': ['status'], status: ['metadata', 'spec'] },
@@ -37,7 +35,6 @@ export const flowSchemas = kindStrategy<FlowSchema>({
 function checkSpec(spec: FlowSchemaSpec, name: string): FieldError[] {
   const { matchingPrecedence: precedence = 0, distinguisherMethod, rules } = spec;
   const field = 'spec.matchingPrecedence';
-  const method = distinguisherMethod?.type ?? '';
   const level = spec.priorityLevelConfiguration?.name ?? '';
   const atLevel = 'spec.priorityLevelConfiguration.name';
   const first = "only the schema named 'exempt' may have matchingPrecedence 1";
@@ -48,10 +45,9 @@ function checkSpec(spec: FlowSchemaSpec, name: string): FieldError[] {
       invalidValue(field, precedence, `must not be greater than ${maxPrecedence}`),
     ),
     ...when(precedence === 1 && name !== 'exempt', invalidValue(field, precedence, first)),
-    ...when(
-      Boolean(distinguisherMethod) && !methods.includes(method),
-      notSupported('spec.distinguisherMethod.type', method, methods),
-    ),
+    ...(distinguisherMethod
+      ? checkOneOf(distinguisherMethod.type, 'spec.distinguisherMethod.type', methods)
+      : []),
     ...(level === ''
       ? [required(atLevel, 'must reference a priority level')]
       : checkName(dnsSubdomain, level, atLevel)),
@@ -63,5 +59,5 @@ function checkMandatoryKept(name: string, spec: FlowSchemaSpec | undefined): rea
   const mandatory = mandatoryFlowSchemas.find(({ metadata }) => metadata?.name === name);
   const why = `spec of '${name}' must equal the fixed value`;
   const isKept = mandatory === undefined || isSame(spec, mandatory.spec);
-  return when(!isKept, invalidShown('spec', goText(spec), why));
+  return when(!isKept, invalidValue('spec', spec, why));
 }

@@ -1,5 +1,4 @@
 /** Priority levels. (pkg/apis/flowcontrol, pkg/registry/flowcontrol/prioritylevelconfiguration) Pure. */
-import { dnsSubdomain } from '../../../api/objects/name-rules.ts';
 import type {
   LimitedPriorityLevelConfiguration,
   LimitResponse,
@@ -8,12 +7,11 @@ import type {
   QueuingConfiguration,
 } from '../../../api/schemas/generated/types/api-flowcontrol-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
-import { forbiddenField, invalidShown, invalidValue, notSupported, required } from '../field-errors.ts';
+import { forbiddenField, invalidValue, notSupported, required } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import { isSame, when } from '../meta/field-checks.ts';
-import { goText } from '../meta/go-syntax.ts';
 import { withChanged } from '../meta/set-defaults.ts';
-import { keepMetadata } from '../status-metadata.ts';
+import { keepMetadata } from '../metadata-updates.ts';
 import { checkConditionTypes } from './conditions.ts';
 import { mandatoryPriorityLevels } from './default-objects.ts';
 
@@ -23,7 +21,6 @@ const hashBits = 60;
 const defaultShares = 30;
 
 export const priorityLevels = kindStrategy<PriorityLevelConfiguration>({
-  name: dnsSubdomain,
   countsGenerations: true,
   hasStatus: true,
   resets: { '': ['status'], status: ['metadata', 'spec'] },
@@ -172,5 +169,5 @@ function checkMandatoryKept(
   const { exempt: _, ...fixed } = mandatory.spec ?? { type: '' };
   const isKept = isExempt ? isSame(others, fixed) : isSame(spec, mandatory.spec);
   const words = isExempt ? "except the 'spec.exempt' field must equal" : 'must equal';
-  return when(!isKept, invalidShown('spec', goText(spec), `spec of '${name}' ${words} the fixed value`));
+  return when(!isKept, invalidValue('spec', spec, `spec of '${name}' ${words} the fixed value`));
 }

@@ -4,7 +4,7 @@ import { labelKey } from '../../../api/objects/name-rules.ts';
 import type { Condition } from '../../../api/schemas/generated/types/meta-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
 import { duplicate, invalidValue, required, tooLong } from '../field-errors.ts';
-import { checkName, checkOptionalOneOf, inList, repeatedIndexes, when } from './field-checks.ts';
+import { checkName, checkOptionalOneOf, inList, repeatTest, when } from './field-checks.ts';
 
 const maxReasonLength = 1024;
 const maxMessageBytes = 32 * 1024;
@@ -16,9 +16,9 @@ export function checkConditions(
   conditions: readonly Condition[] | null | undefined,
   field: string,
 ): FieldError[] {
-  const repeated = repeatedIndexes((conditions ?? []).map(({ type }) => type ?? ''));
-  return inList(conditions, field, (condition, at, index) => [
-    ...when(repeated.has(index), duplicate(`${at}.type`, condition.type)),
+  const repeats = repeatTest();
+  return inList(conditions, field, (condition, at) => [
+    ...when(repeats(condition.type ?? ''), duplicate(`${at}.type`, condition.type)),
     ...checkCondition(condition, at),
   ]);
 }
@@ -45,10 +45,6 @@ function checkCondition(condition: Condition, field: string): FieldError[] {
 
 function checkReason(reason: string, field: string): FieldError[] {
   if (reason === '') return [required(field, 'must be set')];
-  const isLong = reason.length > maxReasonLength;
-  const isFine = !isLong && reasonPattern.test(reason);
-  return [
-    ...when(!isFine && !isLong, invalidValue(field, reason, reasonWords)),
-    ...when(isLong, tooLong(field, maxReasonLength)),
-  ];
+  if (reason.length > maxReasonLength) return [tooLong(field, maxReasonLength)];
+  return when(!reasonPattern.test(reason), invalidValue(field, reason, reasonWords));
 }

@@ -3,18 +3,9 @@
  * empty list if there are none. Pure.
  */
 import type { NameRule } from '../../../api/objects/name-rules.ts';
-import { isSameJson, type JsonValue } from '../../../api/schemas/protobuf/json-value.ts';
+import { isSameJson } from '../../../api/schemas/protobuf/json-value.ts';
 import type { FieldError } from '../../../api/status.ts';
-import {
-  duplicate,
-  invalidShown,
-  invalidValue,
-  notSupported,
-  required,
-  tooLong,
-  tooMany,
-} from '../field-errors.ts';
-import { goText } from './go-syntax.ts';
+import { duplicate, invalidValue, notSupported, required, tooLong, tooMany } from '../field-errors.ts';
 
 /** Returns the errors if the condition is true, else an empty list. */
 export function when(condition: boolean, ...errors: FieldError[]): FieldError[] {
@@ -37,12 +28,10 @@ export function checkUnique<T>(
   keyOf: (item: T) => string,
   place = '',
 ): FieldError[] {
-  const seen = new Set<string>();
+  const repeats = repeatTest();
   return inList(items, field, (item, at) => {
     const key = keyOf(item);
-    if (seen.has(key)) return [duplicate(`${at}${place}`, key)];
-    seen.add(key);
-    return [];
+    return repeats(key) ? [duplicate(`${at}${place}`, key)] : [];
   });
 }
 
@@ -56,6 +45,12 @@ export function checkFilled(
 
 export function checkName(rule: NameRule, value: string | undefined, field: string): FieldError[] {
   return rule(value ?? '').map((why) => invalidValue(field, value ?? '', why));
+}
+
+/** Like `checkName`, but with one error for all messages of the rule. */
+export function checkNameOnce(rule: NameRule, value: string, field: string, separator = ','): FieldError[] {
+  const why = rule(value);
+  return why.length === 0 ? [] : [invalidValue(field, value, why.join(separator))];
 }
 
 export function checkFilledName(
@@ -133,14 +128,8 @@ export function checkAllNotNegative<T extends object>(
   return names.flatMap((name) => checkNotNegative(object?.[name] as Whole, `${field}.${name}`));
 }
 
-/** @param show writes the new value for the error message. The default works for scalars */
-export function checkUnchanged(
-  next: unknown,
-  old: unknown,
-  field: string,
-  show: (value: unknown) => string = goText,
-): FieldError[] {
-  return when(!isSame(next, old), invalidShown(field, show(next), 'field is immutable'));
+export function checkUnchanged(next: unknown, old: unknown, field: string): FieldError[] {
+  return isSame(next, old) ? [] : [invalidValue(field, next, 'field is immutable')];
 }
 
 /**
@@ -148,18 +137,17 @@ export function checkUnchanged(
  * ways.
  */
 export function isSame(next: unknown, old: unknown): boolean {
-  return isSameJson((next ?? null) as JsonValue, (old ?? null) as JsonValue);
+  return isSameJson(next ?? null, old ?? null);
 }
 
-/** Returns the index of each item that equals an earlier item of the list. */
-export function repeatedIndexes<T>(items: readonly T[]): ReadonlySet<number> {
-  const seen = new Set<T>();
-  const repeated = new Set<number>();
-  for (const [index, item] of items.entries()) {
-    if (seen.has(item)) repeated.add(index);
-    seen.add(item);
-  }
-  return repeated;
+/** Returns a test of whether a key repeats an earlier one. Call it with the key of each item in turn. */
+export function repeatTest<Key = string>(earlier: readonly Key[] = []): (key: Key) => boolean {
+  const seen = new Set(earlier);
+  return (key) => {
+    if (seen.has(key)) return true;
+    seen.add(key);
+    return false;
+  };
 }
 
 /** Runs a check unless the value is absent. */
@@ -189,4 +177,17 @@ export function checkLength(
   maxBytes: number,
 ): readonly FieldError[] {
   return when(Buffer.byteLength(text ?? '') > maxBytes, tooLong(field, maxBytes));
+}
+
+/** Checks that `*` is not combined with other items. */
+export function checkStar(list: readonly string[], field: string, what: string): readonly FieldError[] {
+  const why = `if '*' is present, must not specify other ${what}`;
+  return when(list.length > 1 && list.includes('*'), invalidValue(field, list, why));
+}
+
+/** Checks the lifetime of a service account's token. It may be absent. */
+export function checkTokenSeconds(seconds: Whole, field: string): readonly FieldError[] {
+  if (seconds === undefined || seconds === null || (seconds >= 600 && seconds <= 2 ** 32)) return [];
+  const bound = seconds < 600 ? 'less than 10 minutes' : 'larger than 2^32 seconds';
+  return [invalidValue(field, seconds, `may not specify a duration ${bound}`)];
 }

@@ -1,9 +1,8 @@
 /** Checks a number or a percentage: `3`, `25%`. (k8s.io/kubernetes/pkg/apis/apps/validation) Pure. */
 
 import type { FieldError } from '../../../api/status.ts';
-import { invalidShown } from '../field-errors.ts';
+import { invalidValue } from '../field-errors.ts';
 import { checkNotNegative, when } from './field-checks.ts';
-import { goText } from './go-syntax.ts';
 
 type IntOrString = number | string | null | undefined;
 
@@ -13,12 +12,12 @@ const percentWords =
 
 export function checkIntOrPercent(value: IntOrString, field: string): FieldError[] {
   if (typeof value !== 'string') return checkNotNegative(value, field);
-  return when(!percentPattern.test(value), invalidShown(field, goText(value), percentWords));
+  return when(!percentPattern.test(value), invalidValue(field, value, percentWords));
 }
 
 export function checkAtMost100Percent(value: IntOrString, field: string): FieldError[] {
   const isTooMuch = typeof value === 'string' && percentPattern.test(value) && amountOf(value) > 100;
-  return when(isTooMuch, invalidShown(field, goText(value), 'must not be greater than 100%'));
+  return when(isTooMuch, invalidValue(field, value, 'must not be greater than 100%'));
 }
 
 /**

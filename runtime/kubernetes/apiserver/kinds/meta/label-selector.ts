@@ -2,29 +2,22 @@
  * Checks label selectors (`metav1.LabelSelector`). (k8s.io/apimachinery/pkg/apis/meta/v1/validation) Pure.
  */
 
+import { bytesOfEntries } from '../../../api/objects/metadata-rules.ts';
 import { labelKey, labelValueOf } from '../../../api/objects/name-rules.ts';
-import type { JsonObject } from '../../../api/schemas/protobuf/json-value.ts';
+import type { LabelSelector } from '../../../api/schemas/generated/types/meta-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
 import { forbiddenField, invalidValue, required, tooLong } from '../field-errors.ts';
-import { when } from './field-checks.ts';
-
-interface SelectorRequirement {
-  readonly key?: string;
-  readonly operator?: string;
-  readonly values?: readonly string[];
-}
+import { checkName, inList, when } from './field-checks.ts';
 
 /** @param selector may be absent */
-export function checkLabelSelector(selector: JsonObject | null | undefined, field: string): FieldError[] {
-  const { matchLabels, matchExpressions } = (selector ?? {}) as {
-    matchLabels?: Readonly<Record<string, string>> | null;
-    matchExpressions?: readonly SelectorRequirement[] | null;
-  };
+export function checkLabelSelector(selector: LabelSelector | null | undefined, field: string): FieldError[] {
   return [
-    ...checkLabels(matchLabels ?? {}, `${field}.matchLabels`),
-    ...(matchExpressions ?? []).flatMap((requirement, index) =>
-      checkRequirement(requirement, `${field}.matchExpressions[${index}]`),
-    ),
+    ...checkLabels(selector?.matchLabels ?? {}, `${field}.matchLabels`),
+    ...inList(selector?.matchExpressions, `${field}.matchExpressions`, ({ key, operator, values }, at) => [
+      ...checkSelectorOperator(operator ?? '', values ?? [], at),
+      ...checkName(labelKey, key, `${at}.key`),
+      ...inList(values, `${at}.values`, (value, place) => checkName(labelValueOf, value, place)),
+    ]),
   ];
 }
 
@@ -35,18 +28,11 @@ export function checkLabels(labels: Readonly<Record<string, string>>, field: str
   ]);
 }
 
-function checkRequirement(requirement: SelectorRequirement, field: string): FieldError[] {
-  const { key = '', operator = '', values } = requirement;
-  return [
-    ...checkOperator(operator, values ?? [], field),
-    ...labelKey(key).map((why) => invalidValue(`${field}.key`, key, why)),
-    ...(values ?? []).flatMap((value, index) =>
-      labelValueOf(value).map((why) => invalidValue(`${field}.values[${index}]`, value, why)),
-    ),
-  ];
-}
-
-function checkOperator(operator: string, values: readonly string[], field: string): FieldError[] {
+export function checkSelectorOperator(
+  operator: string,
+  values: readonly string[],
+  field: string,
+): FieldError[] {
   switch (operator) {
     case 'In':
     case 'NotIn':
@@ -69,14 +55,10 @@ function checkOperator(operator: string, values: readonly string[], field: strin
 const maxAnnotationBytes = 256 * 1024;
 
 export function checkAnnotations(annotations: Readonly<Record<string, string>>, field: string): FieldError[] {
-  const size = Object.entries(annotations).reduce(
-    (sum, [key, value]) => sum + Buffer.byteLength(key) + Buffer.byteLength(value),
-    0,
-  );
   return [
     ...Object.keys(annotations).flatMap((key) =>
       labelKey(key.toLowerCase()).map((why) => invalidValue(field, key, why)),
     ),
-    ...when(size > maxAnnotationBytes, tooLong(field, maxAnnotationBytes)),
+    ...when(bytesOfEntries(annotations) > maxAnnotationBytes, tooLong(field, maxAnnotationBytes)),
   ];
 }

@@ -2,7 +2,17 @@
  * Rules for special names. The rules that objects of all kinds use are in
  * `runtime/kubernetes/api/objects/name-rules.ts`. (k8s.io/apimachinery/pkg/util/validation) Pure.
  */
-import { dnsLabel, dnsSubdomain, labelKey, type NameRule } from '../../../api/objects/name-rules.ts';
+
+import { ownFinalizers } from '../../../api/objects/metadata-rules.ts';
+import {
+  dns1035Label,
+  dnsLabel,
+  dnsSubdomain,
+  labelKey,
+  type NameRule,
+} from '../../../api/objects/name-rules.ts';
+import type { FieldError } from '../../../api/status.ts';
+import { checkName, checkPort } from './field-checks.ts';
 
 /** Names of ports: `http`, `web-2`. */
 export const portName: NameRule = (name) => [
@@ -44,6 +54,12 @@ export const headerName: NameRule = (name) =>
         "a valid HTTP header must consist of alphanumeric characters or '-' (e.g. 'X-Header-Name', regex used for validation is '[-A-Za-z0-9]+')",
       ];
 
+/** Names of kinds: `Deployment`. */
+export const kindName: NameRule = (name) => {
+  const why = dns1035Label(name.toLowerCase());
+  return why.length === 0 ? [] : [`may have mixed case, but should otherwise match: ${why.join(',')}`];
+};
+
 /** Names of volume drivers. They may have capital letters. */
 export const driverName: NameRule = (name) => dnsSubdomain(name.toLowerCase());
 
@@ -51,8 +67,6 @@ export const driverName: NameRule = (name) => dnsSubdomain(name.toLowerCase());
 export const namespaceName: NameRule = dnsLabel;
 export const serviceAccountName: NameRule = dnsSubdomain;
 export const serviceNameRule: NameRule = dnsLabel;
-
-const ownFinalizers = new Set(['kubernetes', 'orphan', 'foregroundDeletion']);
 
 /**
  * Finalizers in the spec of a namespace. `metadata-rules.ts` has the rule for those in the metadata of
@@ -64,3 +78,11 @@ export const finalizerName: NameRule = (name) => [
     ? []
     : ['name is neither a standard finalizer name nor is it fully qualified']),
 ];
+
+/**
+ * Checks a port that is given by its number or its name. (pkg/apis/core/validation, ValidatePortNumOrName)
+
+ */
+export function checkPortOrName(port: number | string, field: string): readonly FieldError[] {
+  return typeof port === 'string' ? checkName(portName, port, field) : checkPort(port, field);
+}

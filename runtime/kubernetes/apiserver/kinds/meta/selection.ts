@@ -4,15 +4,13 @@
  */
 
 import type { LabelSelector } from '../../../api/schemas/generated/types/meta-v1.ts';
-import type { JsonObject } from '../../../api/schemas/protobuf/json-value.ts';
-import { compareAsBytes } from '../../../api/schemas/protobuf/json-value.ts';
+import { requirementOf } from '../../../api/selectors/expression.ts';
 import { matchesLabels, type Requirement } from '../../../api/selectors/label-selector.ts';
+import { formatSelector as formatUnchecked } from '../../tables/format.ts';
 import { checkLabelSelector } from './label-selector.ts';
 
 type Selector = LabelSelector | null | undefined;
 type Labels = Readonly<Record<string, string>> | null | undefined;
-
-const operators = { In: 'in', NotIn: 'notIn', Exists: 'exists', DoesNotExist: 'doesNotExist' } as const;
 
 /**
  * Returns null if the selector is not valid. A missing selector selects nothing, and an empty selector
@@ -35,29 +33,11 @@ export function isEmptySelector(selector: Selector): boolean {
  * missing, empty or not valid.
  */
 export function formatSelector(selector: Selector): string {
-  if (!selector || !isValid(selector)) return '';
-  const equals = Object.entries(selector.matchLabels ?? {}).map(([key, value]) => ({
-    key,
-    text: `${key}=${value}`,
-  }));
-  const others = (selector.matchExpressions ?? []).map(({ key, operator, values }) => ({
-    key,
-    text: formatRequirement(key, operator, values ?? []),
-  }));
-  return [...equals, ...others]
-    .sort((a, b) => compareAsBytes(a.key, b.key))
-    .map(({ text }) => text)
-    .join(',');
-}
-
-function formatRequirement(key: string, operator: string, values: readonly string[]): string {
-  if (operator === 'Exists') return key;
-  if (operator === 'DoesNotExist') return `!${key}`;
-  return `${key} ${operator.toLowerCase()} (${values.toSorted(compareAsBytes).join(',')})`;
+  return selector && isValid(selector) ? formatUnchecked(selector) : '';
 }
 
 function isValid(selector: LabelSelector): boolean {
-  return checkLabelSelector(selector as JsonObject, '').length === 0;
+  return checkLabelSelector(selector, '').length === 0;
 }
 
 export function requirementsOf({ matchLabels, matchExpressions }: LabelSelector): Requirement[] {
@@ -65,10 +45,6 @@ export function requirementsOf({ matchLabels, matchExpressions }: LabelSelector)
     ...Object.entries(matchLabels ?? {}).map(
       ([key, value]) => ({ key, operator: 'in', values: [value] }) as const,
     ),
-    ...(matchExpressions ?? []).map(({ key, operator, values }) => ({
-      key,
-      operator: operators[operator as keyof typeof operators],
-      values: values ?? [],
-    })),
+    ...(matchExpressions ?? []).map(requirementOf),
   ];
 }

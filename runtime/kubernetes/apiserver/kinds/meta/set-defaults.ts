@@ -40,3 +40,9 @@ export function withoutDisabled<T extends object>(object: T, ...names: NoInfer<k
   for (const name of names) delete kept[name];
   return kept;
 }
+
+/** Like `withDefaults`, but an empty string stays, so that the check refuses it. */
+export function overDefaults<T extends object>(object: T | undefined, defaults: T): T {
+  const set = Object.entries(object ?? {}).filter(([, value]) => value !== undefined && value !== null);
+  return { ...defaults, ...Object.fromEntries(set) };
+}

@@ -1,5 +1,5 @@
 /** Ingress classes. (pkg/apis/networking, pkg/registry/networking/ingressclass) Pure. */
-import { dnsLabel, dnsSubdomain } from '../../../api/objects/name-rules.ts';
+import { dnsLabel } from '../../../api/objects/name-rules.ts';
 import type {
   IngressClass,
   IngressClassParametersReference,
@@ -16,9 +16,7 @@ const maxControllerLength = 250;
 const scopes = ['Cluster', 'Namespace'];
 
 export const ingressClasses = kindStrategy<IngressClass>({
-  name: dnsSubdomain,
   countsGenerations: true,
-  hasStatus: false,
   setDefaults: (object) =>
     withChanged(object, {
       spec: (spec) =>

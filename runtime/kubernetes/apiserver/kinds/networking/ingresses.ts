@@ -9,19 +9,17 @@ import type {
   IngressTLS,
 } from '../../../api/schemas/generated/types/api-networking-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
-import { invalidShown, invalidValue, required } from '../field-errors.ts';
+import { invalidValue, required } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import { checkAddress } from '../meta/addresses.ts';
 import { wildcardSubdomain } from '../meta/domain-names.ts';
 import { checkName, checkOptionalName, inList, when } from '../meta/field-checks.ts';
-import { goText } from '../meta/go-syntax.ts';
 import { checkBackend, checkPath } from './ingress-backends.ts';
 
 const classAnnotation = 'kubernetes.io/ingress.class';
 const noAddress = 'must be a DNS name, not an IP address';
 
 export const ingresses = kindStrategy<Ingress>({
-  name: dnsSubdomain,
   countsGenerations: true,
   hasStatus: true,
   check: ({ spec }) => checkSpec(spec ?? {}),
@@ -48,9 +46,8 @@ function checkClassNames({ metadata, spec }: Ingress): readonly FieldError[] {
 
 function checkSpec({ rules, defaultBackend, tls, ingressClassName }: IngressSpec): FieldError[] {
   const isEmpty = (rules ?? []).length === 0 && !defaultBackend;
-  const shown = goText(rules);
   return [
-    ...when(isEmpty, invalidShown('spec', shown, 'either `defaultBackend` or `rules` must be specified')),
+    ...when(isEmpty, invalidValue('spec', rules, 'either `defaultBackend` or `rules` must be specified')),
     ...(defaultBackend ? checkBackend(defaultBackend, 'spec.defaultBackend') : []),
     ...inList(rules, 'spec.rules', checkRule),
     ...inList(tls, 'spec.tls', checkTls),

@@ -1,6 +1,5 @@
 /** Network policies. (pkg/apis/networking, pkg/registry/networking/networkpolicy) Pure. */
 import { readRange } from '../../../../base/ip-address.ts';
-import { dnsSubdomain } from '../../../api/objects/name-rules.ts';
 import type {
   IPBlock,
   NetworkPolicy,
@@ -8,23 +7,19 @@ import type {
   NetworkPolicyPort,
   NetworkPolicySpec,
 } from '../../../api/schemas/generated/types/api-networking-v1.ts';
-import type { JsonObject } from '../../../api/schemas/protobuf/json-value.ts';
 import type { FieldError } from '../../../api/status.ts';
-import { forbiddenField, invalidShown, invalidValue, required } from '../field-errors.ts';
+import { forbiddenField, invalidValue, required } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import { checkRangeOfAddresses, warnOfRange } from '../meta/addresses.ts';
 import { checkFilled, checkOptionalOneOf, inList, when } from '../meta/field-checks.ts';
-import { goText } from '../meta/go-syntax.ts';
 import { checkLabelSelector } from '../meta/label-selector.ts';
-import { checkPortOrName } from '../meta/port-or-name.ts';
+import { checkPortOrName } from '../meta/names.ts';
 import { each, withChanged } from '../meta/set-defaults.ts';
 
 const directions = ['Ingress', 'Egress'];
 
 export const networkPolicies = kindStrategy<NetworkPolicy>({
-  name: dnsSubdomain,
   countsGenerations: true,
-  hasStatus: false,
   setDefaults: (object) => withChanged(object, { spec: setSpecDefaults }),
   check: ({ spec }) => (spec ? checkSpec(spec) : []),
   warn: ({ spec }) => [
@@ -46,7 +41,7 @@ function setSpecDefaults(spec: NetworkPolicySpec): NetworkPolicySpec {
 
 function checkSpec({ podSelector, ingress, egress, policyTypes }: NetworkPolicySpec): FieldError[] {
   return [
-    ...checkLabelSelector(podSelector as JsonObject | undefined, 'spec.podSelector'),
+    ...checkLabelSelector(podSelector, 'spec.podSelector'),
     ...inList(ingress, 'spec.ingress', ({ ports, from }, field) => [
       ...inList(ports, `${field}.ports`, checkPort),
       ...inList(from, `${field}.from`, checkPeer),
@@ -60,10 +55,8 @@ function checkSpec({ podSelector, ingress, egress, policyTypes }: NetworkPolicyS
 }
 
 function checkDirections(types: readonly string[], field: string): readonly FieldError[] {
-  if (types.length > directions.length) {
-    const shown = goText(types);
-    return [invalidShown(field, shown, 'may not specify more than two policyTypes')];
-  }
+  if (types.length > directions.length)
+    return [invalidValue(field, types, 'may not specify more than two policyTypes')];
   return inList(types, field, (type, at) => checkOptionalOneOf(type, at, directions));
 }
 
@@ -92,8 +85,8 @@ function checkPeer(
   const isNone = !podSelector && !namespaceSelector && !ipBlock;
   const isBoth = Boolean(ipBlock) && Boolean(podSelector || namespaceSelector);
   return [
-    ...checkLabelSelector(podSelector as JsonObject | undefined, `${field}.podSelector`),
-    ...checkLabelSelector(namespaceSelector as JsonObject | undefined, `${field}.namespaceSelector`),
+    ...checkLabelSelector(podSelector, `${field}.podSelector`),
+    ...checkLabelSelector(namespaceSelector, `${field}.namespaceSelector`),
     ...(ipBlock ? checkIpBlock(ipBlock, `${field}.ipBlock`) : []),
     ...when(isNone, required(field, 'must specify a peer')),
     ...when(isBoth, forbiddenField(field, 'may not specify both ipBlock and another peer')),

@@ -24,11 +24,9 @@ import {
   inList,
   when,
 } from '../meta/field-checks.ts';
-import { keepMetadata } from '../status-metadata.ts';
+import { keepMetadata } from '../metadata-updates.ts';
 
 export const serviceCidrs = kindStrategy<ServiceCIDR>({
-  name: dnsSubdomain,
-  countsGenerations: false,
   hasStatus: true,
   prepareStatusUpdate: keepMetadata,
   check: ({ spec }) => checkCidrs(spec?.cidrs ?? [], 'spec.cidrs'),
@@ -58,8 +56,6 @@ function checkCidrs(cidrs: readonly string[], field: string): readonly FieldErro
 
 export const ipAddresses = kindStrategy<IPAddress>({
   name: canonicalAddress,
-  countsGenerations: false,
-  hasStatus: false,
   // A Service holds the claim of its address itself. Any other IPAddress keeps its address from Services.
   claimsOf: (address) => (isOfService(address) ? [] : [`${claimSorts.address}/${address.metadata?.name}`]),
   claimError: ({ metadata }) =>

@@ -1,6 +1,6 @@
 /** Runtime classes. (pkg/apis/node, pkg/registry/node/runtimeclass) Pure. */
 
-import { dnsLabel, dnsSubdomain } from '../../../api/objects/name-rules.ts';
+import { dnsLabel } from '../../../api/objects/name-rules.ts';
 import { roundUpToMilli } from '../../../api/quantities.ts';
 import type { Toleration } from '../../../api/schemas/generated/types/api-core-v1.ts';
 import type { RuntimeClass } from '../../../api/schemas/generated/types/api-node-v1.ts';
@@ -10,14 +10,11 @@ import { checkRequirements } from '../core/resource-requirements.ts';
 import { checkTolerations } from '../core/taints.ts';
 import { duplicate } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
-import { checkName, checkUnchanged, inList, repeatedIndexes, when } from '../meta/field-checks.ts';
+import { checkName, checkUnchanged, inList, repeatTest, when } from '../meta/field-checks.ts';
 import { checkLabels } from '../meta/label-selector.ts';
 import { withChanged } from '../meta/set-defaults.ts';
 
 export const runtimeClasses = kindStrategy<RuntimeClass>({
-  name: dnsSubdomain,
-  countsGenerations: false,
-  hasStatus: false,
   createsOnUpdate: true,
   needsVersion: true,
   setDefaults: (object) =>
@@ -46,11 +43,9 @@ function checkOverhead(podFixed: Readonly<Record<string, string>> | undefined): 
 }
 
 function checkTolerationsUnique(tolerations: readonly Toleration[]): FieldError[] {
-  const keys = tolerations.map(({ key = '', operator = '', value = '', effect = '' }) =>
-    JSON.stringify([key, operator, value, effect]),
-  );
-  const repeated = repeatedIndexes(keys);
-  return inList(tolerations, 'scheduling.tolerations', (toleration, field, index) =>
-    when(repeated.has(index), duplicate(field, toleration)),
-  );
+  const repeats = repeatTest();
+  return inList(tolerations, 'scheduling.tolerations', (toleration, field) => {
+    const { key = '', operator = '', value = '', effect = '' } = toleration;
+    return when(repeats(JSON.stringify([key, operator, value, effect])), duplicate(field, toleration));
+  });
 }

@@ -4,6 +4,8 @@
  * caller stores the budget before it deletes the pod.
  */
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
+import { hasCondition } from '../../../api/objects/object-state.ts';
+import { isSet } from '../../../api/objects/read-path.ts';
 import type { Pod } from '../../../api/schemas/generated/types/api-core-v1.ts';
 import type { PodDisruptionBudget } from '../../../api/schemas/generated/types/api-policy-v1.ts';
 import type { Condition } from '../../../api/schemas/generated/types/meta-v1.ts';
@@ -64,7 +66,7 @@ export function evictPod(
     return new ApiError('InternalError', many);
   }
   // A budget counts only healthy pods, so the eviction of an unhealthy one does not change it.
-  if (!isReady(pod as Pod) && isUncounted(budget as PodDisruptionBudget)) {
+  if (!hasCondition(pod as Pod, 'Ready') && isUncounted(budget as PodDisruptionBudget)) {
     return { kind: 'allow', budget: null, keepsVersion: true };
   }
   return takeDisruption(budget, String(metadata?.name ?? ''), now);
@@ -83,10 +85,6 @@ export function withEvictionCondition(pod: ApiObject, now: string): ApiObject {
   const condition = { ...before, type, status: 'True', lastTransitionTime, ...about };
   const others = conditions.filter((one) => one !== before);
   return { ...pod, status: { ...status, conditions: [...others, condition] } };
-}
-
-function isReady({ status }: Pod): boolean {
-  return (status?.conditions ?? []).some(({ type, status }) => type === 'Ready' && status === 'True');
 }
 
 function isUncounted({ spec, status }: PodDisruptionBudget): boolean {
@@ -145,8 +143,4 @@ function refuse(message: string, retry: number | null): ApiError {
     causes: [{ reason: 'DisruptionBudget', message }],
     ...(retry === null ? {} : { retryAfterSeconds: retry }),
   });
-}
-
-function isSet(value: unknown): boolean {
-  return value !== undefined && value !== null;
 }

@@ -4,7 +4,6 @@ import type {
   PodDisruptionBudget,
   PodDisruptionBudgetSpec,
 } from '../../../api/schemas/generated/types/api-policy-v1.ts';
-import type { JsonObject } from '../../../api/schemas/protobuf/json-value.ts';
 import type { FieldError } from '../../../api/status.ts';
 import { invalidShown } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
@@ -44,7 +43,7 @@ function checkSpec(spec: PodDisruptionBudgetSpec): FieldError[] {
     ...checkAtMost100Percent(minAvailable, 'spec.minAvailable'),
     ...checkIntOrPercent(maxUnavailable, 'spec.maxUnavailable'),
     ...checkAtMost100Percent(maxUnavailable, 'spec.maxUnavailable'),
-    ...checkLabelSelector(selector as JsonObject | undefined, 'spec.selector'),
+    ...checkLabelSelector(selector, 'spec.selector'),
     ...checkOptionalOneOf(policy, 'spec.unhealthyPodEvictionPolicy', ['AlwaysAllow', 'IfHealthyBudget']),
   ];
 }

@@ -9,6 +9,9 @@ import type {
   PodSpec,
   ScopedResourceSelectorRequirement,
 } from '../../../api/schemas/generated/types/api-core-v1.ts';
+import { requirementOf } from '../../../api/selectors/expression.ts';
+import { matchesLabels } from '../../../api/selectors/label-selector.ts';
+import { parseTimestamp } from '../../tables/human-duration.ts';
 import { podTotal } from '../core/pods/pod-resources.ts';
 import { qosClassOf } from '../core/pods/qos-class.ts';
 import { isHugePages, isNative } from '../core/resource-names.ts';
@@ -39,13 +42,8 @@ function isOver({ metadata, status }: Pod, nowMilliseconds: number): boolean {
   const { deletionTimestamp, deletionGracePeriodSeconds } = metadata ?? {};
   if (!deletionTimestamp || deletionGracePeriodSeconds === undefined || deletionGracePeriodSeconds === null)
     return false;
-  return nowMilliseconds > millisecondsOf(deletionTimestamp) + Number(deletionGracePeriodSeconds) * 1000;
-}
-
-/** @param time a time in the server's form, such as `2026-01-01T00:00:00Z` */
-function millisecondsOf(time: string): number {
-  const [year = 0, month = 1, day = 0, hour = 0, minute = 0, second = 0] = time.split(/\D/).map(Number);
-  return Date.UTC(year, month - 1, day, hour, minute, second);
+  const deleted = parseTimestamp(deletionTimestamp);
+  return deleted !== null && nowMilliseconds > deleted + Number(deletionGracePeriodSeconds) * 1000;
 }
 
 const noSpec: PodSpec = { containers: [] };
@@ -108,16 +106,7 @@ export function podIsInScope(
 
 /** Whether a quota's scope selects objects of this class. '' means that the object has no class. */
 export function isClassSelected(name: string, operator: string, values: readonly string[]): boolean {
-  switch (operator) {
-    case 'In':
-      return name !== '' && values.includes(name);
-    case 'NotIn':
-      return name === '' || !values.includes(name);
-    case 'Exists':
-      return name !== '';
-    default:
-      return operator === 'DoesNotExist' && name === '';
-  }
+  return matchesLabels([requirementOf({ key: 'name', operator, values })], name === '' ? {} : { name });
 }
 
 function looksIntoOtherNamespaces({ affinity }: PodSpec): boolean {

@@ -18,6 +18,7 @@ import type {
 } from '../../../api/schemas/generated/types/api-resource-v1.ts';
 import { formatGroupResource, type GroupResource } from '../../../api/status.ts';
 import { attributesClassesOf } from '../core/volumes/attributes-class.ts';
+import { classAnnotation } from '../core/volumes/claim-spec.ts';
 import { maxQuantities, sumQuantities, wholeQuantity } from './amounts.ts';
 import { isClassSelected, podIsInScope, podUsage } from './pod-usage.ts';
 
@@ -83,8 +84,6 @@ function deviceUsage({ devices }: ResourceClaimSpec): Quantities {
     ),
   );
 }
-
-const classAnnotation = 'volume.beta.kubernetes.io/storage-class';
 
 function claimUsage({ metadata, spec, status }: PersistentVolumeClaim): Quantities {
   const ofClass = metadata?.annotations?.[classAnnotation] ?? spec?.storageClassName ?? '';

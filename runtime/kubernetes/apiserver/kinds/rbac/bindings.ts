@@ -10,7 +10,15 @@ import type {
 } from '../../../api/schemas/generated/types/api-rbac-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
 import { invalidShown, notSupported, required } from '../field-errors.ts';
-import { checkFilledName, checkName, inList, isSame, when } from '../meta/field-checks.ts';
+import {
+  checkFilled,
+  checkFilledName,
+  checkName,
+  checkOneOf,
+  inList,
+  isSame,
+  when,
+} from '../meta/field-checks.ts';
 import { goStruct } from '../meta/go-syntax.ts';
 import { each, withChanged, withDefaults } from '../meta/set-defaults.ts';
 
@@ -38,8 +46,8 @@ export function checkBinding(
 ): FieldError[] {
   const { apiGroup = '', kind = '', name } = roleRef ?? {};
   return [
-    ...when(apiGroup !== rbacGroup, notSupported('roleRef.apiGroup', apiGroup, [rbacGroup])),
-    ...when(!kinds.includes(kind), notSupported('roleRef.kind', kind, kinds)),
+    ...checkOneOf(apiGroup, 'roleRef.apiGroup', [rbacGroup]),
+    ...checkOneOf(kind, 'roleRef.kind', kinds),
     ...checkFilledName(pathSegment, name, 'roleRef.name'),
     ...inList(subjects, 'subjects', (subject, field) => checkSubject(subject, isNamespaced, field)),
   ];
@@ -57,17 +65,11 @@ export function checkRoleKept(next: Binding, old: Binding): FieldError[] {
 }
 
 function checkSubject(subject: Subject, isNamespaced: boolean, field: string): FieldError[] {
-  const { kind = '', name = '' } = subject;
-  return [
-    ...when(name === '', required(`${field}.name`)),
-    ...checkKind(subject, kind, name, isNamespaced, field),
-  ];
+  return [...checkFilled(subject.name, `${field}.name`), ...checkKind(subject, isNamespaced, field)];
 }
 
 function checkKind(
-  { apiGroup = '', namespace = '' }: Subject,
-  kind: string,
-  name: string,
+  { kind = '', name = '', apiGroup = '', namespace = '' }: Subject,
   isNamespaced: boolean,
   field: string,
 ): FieldError[] {

@@ -7,21 +7,14 @@ import type {
   Role,
   RoleBinding,
 } from '../../../api/schemas/generated/types/api-rbac-v1.ts';
-import type { JsonObject } from '../../../api/schemas/protobuf/json-value.ts';
 import type { FieldError } from '../../../api/status.ts';
-import { invalidShown, required } from '../field-errors.ts';
+import { invalidValue, required } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import { inList, when } from '../meta/field-checks.ts';
-import { goText } from '../meta/go-syntax.ts';
 import { checkLabelSelector } from '../meta/label-selector.ts';
 import { checkBinding, checkRoleKept, setBindingDefaults } from './bindings.ts';
 
-const flags = {
-  name: pathSegment,
-  countsGenerations: false,
-  hasStatus: false,
-  createsOnUpdate: true,
-} as const;
+const flags = { name: pathSegment, createsOnUpdate: true };
 
 export const roles = kindStrategy<Role>({
   ...flags,
@@ -54,7 +47,7 @@ function checkAggregation({ aggregationRule }: ClusterRole): FieldError[] {
   const none = 'at least one clusterRoleSelector required if aggregationRule is non-nil';
   return [
     ...when(selectors.length === 0, required(field, none)),
-    ...inList(selectors, field, (selector, at) => checkLabelSelector(selector as JsonObject, at)),
+    ...inList(selectors, field, (selector, at) => checkLabelSelector(selector, at)),
   ];
 }
 
@@ -70,12 +63,12 @@ function checkRules(
 }
 
 function checkPaths(rule: PolicyRule, isNamespaced: boolean, field: string): FieldError[] {
-  const [at, shown] = [`${field}.nonResourceURLs`, goText(rule.nonResourceURLs)];
+  const [at, urls] = [`${field}.nonResourceURLs`, rule.nonResourceURLs];
   const isMixed = ![rule.apiGroups, rule.resources, rule.resourceNames].every(isNone);
   const mixed = 'rules cannot apply to both regular resources and non-resource URLs';
   return [
-    ...when(isNamespaced, invalidShown(at, shown, 'namespaced rules cannot apply to non-resource URLs')),
-    ...when(isMixed, invalidShown(at, shown, mixed)),
+    ...when(isNamespaced, invalidValue(at, urls, 'namespaced rules cannot apply to non-resource URLs')),
+    ...when(isMixed, invalidValue(at, urls, mixed)),
   ];
 }
 

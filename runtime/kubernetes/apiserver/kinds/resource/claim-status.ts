@@ -9,6 +9,7 @@ import type {
 } from '../../../api/schemas/generated/types/api-resource-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
 import { checkNodeSelector } from '../core/node-selector.ts';
+import { checkDriverName } from '../core/volumes/check-sources.ts';
 import { forbiddenField, invalidValue } from '../field-errors.ts';
 import { interfaceAddress } from '../meta/addresses.ts';
 import { checkConditions } from '../meta/conditions.ts';
@@ -24,7 +25,6 @@ import {
   inShortList,
   when,
 } from '../meta/field-checks.ts';
-import { checkDriverName } from '../storage/driver-name.ts';
 import {
   checkBindingConditions,
   checkDeviceConfiguration,

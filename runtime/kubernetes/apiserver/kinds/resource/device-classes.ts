@@ -1,5 +1,4 @@
 /** Classes of devices. (pkg/apis/resource) Pure. */
-import { dnsSubdomain } from '../../../api/objects/name-rules.ts';
 import type { DeviceClass } from '../../../api/schemas/generated/types/api-resource-v1.ts';
 import { isExtended } from '../core/resource-names.ts';
 import { invalidValue } from '../field-errors.ts';
@@ -8,9 +7,7 @@ import { ifSet, inShortList, when } from '../meta/field-checks.ts';
 import { checkDeviceConfiguration, checkDeviceSelectors, maxDeviceItems } from './device-fields.ts';
 
 export const deviceClasses = kindStrategy<DeviceClass>({
-  name: dnsSubdomain,
   countsGenerations: true,
-  hasStatus: false,
   check: ({ spec }) => [
     ...checkDeviceSelectors(spec.selectors, 'spec.selectors'),
     ...inShortList(spec.config, 'spec.config', maxDeviceItems, checkDeviceConfiguration),

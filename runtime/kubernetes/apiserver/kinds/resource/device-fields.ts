@@ -10,9 +10,9 @@ import { isObject, type JsonValue } from '../../../api/schemas/protobuf/json-val
 import type { FieldError } from '../../../api/status.ts';
 import { compileRule } from '../../cel/rule.ts';
 import { bool, dyn, mapOf, string, type Type } from '../../cel/types.ts';
+import { checkDriverName } from '../core/volumes/check-sources.ts';
 import { invalidValue, required, tooLong } from '../field-errors.ts';
 import { checkLength, checkName, inShortList, when } from '../meta/field-checks.ts';
-import { checkDriverName } from '../storage/driver-name.ts';
 
 /** The limit of most lists in these kinds. */
 export const maxDeviceItems = 32;

@@ -1,5 +1,4 @@
 /** Claims for devices, and their templates. (pkg/apis/resource) Pure. */
-import { dnsSubdomain } from '../../../api/objects/name-rules.ts';
 import type {
   ResourceClaim,
   ResourceClaimTemplate,
@@ -9,13 +8,11 @@ import { kindStrategy } from '../kind.ts';
 import { checkUnchanged, when } from '../meta/field-checks.ts';
 import { checkAnnotations, checkLabels } from '../meta/label-selector.ts';
 import { withChanged } from '../meta/set-defaults.ts';
-import { keepMetadata } from '../status-metadata.ts';
+import { keepMetadata } from '../metadata-updates.ts';
 import { checkDeviceClaimStatus, withoutFreedDevices } from './claim-status.ts';
 import { checkDeviceClaim, setDeviceClaimDefaults } from './device-requests.ts';
 
 export const resourceClaims = kindStrategy<ResourceClaim>({
-  name: dnsSubdomain,
-  countsGenerations: false,
   hasStatus: true,
   resets: { '': ['status'], status: ['metadata', 'spec'] },
   setDefaults: (claim) => ({ ...claim, spec: setDeviceClaimDefaults(claim.spec) }),
@@ -26,9 +23,6 @@ export const resourceClaims = kindStrategy<ResourceClaim>({
 });
 
 export const resourceClaimTemplates = kindStrategy<ResourceClaimTemplate>({
-  name: dnsSubdomain,
-  countsGenerations: false,
-  hasStatus: false,
   setDefaults: (template) => ({
     ...template,
     spec: withChanged(template.spec, { spec: setDeviceClaimDefaults }),

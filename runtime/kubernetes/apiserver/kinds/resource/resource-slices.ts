@@ -9,6 +9,7 @@ import type {
 } from '../../../api/schemas/generated/types/api-resource-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
 import { checkNodeSelector } from '../core/node-selector.ts';
+import { checkDriverName } from '../core/volumes/check-sources.ts';
 import { invalidValue, required } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import {
@@ -22,7 +23,6 @@ import {
   when,
 } from '../meta/field-checks.ts';
 import { each, withChanged, withDefaults, withoutDisabled } from '../meta/set-defaults.ts';
-import { checkDriverName } from '../storage/driver-name.ts';
 import {
   checkBindingConditions,
   checkExactlyOne,
@@ -35,9 +35,7 @@ import { checkDeviceProperties } from './device-properties.ts';
 const nodeFields = ['nodeName', 'nodeSelector', 'allNodes'] as const;
 
 export const resourceSlices = kindStrategy<ResourceSlice>({
-  name: dnsSubdomain,
   countsGenerations: true,
-  hasStatus: false,
   setDefaults: (slice) => withDevices(slice, removeDisabled),
   stamp: (slice, _, { now }) =>
     withDevices(slice, (device) =>

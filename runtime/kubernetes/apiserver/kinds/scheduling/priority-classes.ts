@@ -1,6 +1,5 @@
 /** Priority classes. (pkg/apis/scheduling, pkg/registry/scheduling/priorityclass) Pure. */
 
-import { dnsSubdomain } from '../../../api/objects/name-rules.ts';
 import type { PriorityClass } from '../../../api/schemas/generated/types/api-scheduling-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
 import { forbiddenField } from '../field-errors.ts';
@@ -13,9 +12,6 @@ const maxUserValue = 1_000_000_000;
 const systemPrefix = 'system-';
 
 export const priorityClasses = kindStrategy<PriorityClass>({
-  name: dnsSubdomain,
-  countsGenerations: false,
-  hasStatus: false,
   setDefaults: (object) => withDefaults(object, { preemptionPolicy: 'PreemptLowerPriority' }),
   // The generation is always 1.
   prepareCreate: (object) => ({ ...object, metadata: { ...object.metadata, generation: 1 } }),

@@ -1,5 +1,6 @@
 /** CSI drivers. (pkg/apis/storage, pkg/registry/storage/csidriver) Pure. */
-import { dnsSubdomain } from '../../../api/objects/name-rules.ts';
+
+import { isSet } from '../../../api/objects/read-path.ts';
 import type {
   CSIDriver,
   CSIDriverSpec,
@@ -7,39 +8,33 @@ import type {
 } from '../../../api/schemas/generated/types/api-storage-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
 import { duplicate, invalidValue, required } from '../field-errors.ts';
-import { withRaisedGeneration } from '../generation.ts';
 import { kindStrategy } from '../kind.ts';
 import {
   checkOneOf,
   checkOptionalOneOf,
+  checkTokenSeconds,
   checkUnchanged,
   inList,
   isSame,
-  repeatedIndexes,
+  repeatTest,
   when,
 } from '../meta/field-checks.ts';
-import { goText } from '../meta/go-syntax.ts';
 import { withoutDisabled } from '../meta/set-defaults.ts';
+import { withRaisedGeneration } from '../metadata-updates.ts';
 
-const minTokenSeconds = 600;
-const maxTokenSeconds = 2 ** 32;
 const groupPolicies = ['File', 'None', 'ReadWriteOnceWithFSType'];
 const lifecycles = ['Persistent', 'Ephemeral'];
 
 export const csiDrivers = kindStrategy<CSIDriver>({
-  name: dnsSubdomain,
-  countsGenerations: false,
-  hasStatus: false,
   needsVersion: true,
   setDefaults: (object) => ({ ...object, spec: setSpecDefaults(object.spec ?? {}) }),
   prepareUpdate: withGeneration,
   check: ({ spec }) => checkSpec(spec ?? {}),
   checkUpdate: (next, old) => {
     const { attachRequired, volumeLifecycleModes: modes } = next.spec ?? {};
-    const shown = (): string => goText(modes);
     return [
       ...checkUnchanged(attachRequired, old.spec?.attachRequired, 'spec.attachedRequired'),
-      ...checkUnchanged(modes, old.spec?.volumeLifecycleModes, 'spec.volumeLifecycleModes', shown),
+      ...checkUnchanged(modes, old.spec?.volumeLifecycleModes, 'spec.volumeLifecycleModes'),
     ];
   },
 });
@@ -67,7 +62,6 @@ function withGeneration(next: CSIDriver, old: CSIDriver): CSIDriver {
 
 function checkSpec(spec: CSIDriverSpec): FieldError[] {
   const { nodeAllocatableUpdatePeriodSeconds: period = 10, serviceAccountTokenInSecrets: inSecrets } = spec;
-  const isSet = (value: unknown): boolean => value !== undefined && value !== null;
   return [
     // The kube-apiserver misspells this field.
     ...when(!isSet(spec.attachRequired), required('spec.attachedRequired')),
@@ -95,14 +89,10 @@ function checkSpec(spec: CSIDriverSpec): FieldError[] {
 }
 
 function checkTokens(requests: readonly TokenRequest[], field: string): FieldError[] {
-  const repeated = repeatedIndexes(requests.map(({ audience }) => audience ?? ''));
-  return inList(requests, field, ({ audience, expirationSeconds }, at, index) => {
-    if (repeated.has(index)) return [duplicate(`${at}.audience`, audience)];
-    const seconds = expirationSeconds ?? minTokenSeconds;
-    const wrong = (why: string): FieldError => invalidValue(`${at}.expirationSeconds`, seconds, why);
-    return [
-      ...when(seconds < minTokenSeconds, wrong('may not specify a duration less than 10 minutes')),
-      ...when(seconds > maxTokenSeconds, wrong('may not specify a duration larger than 2^32 seconds')),
-    ];
-  });
+  const repeats = repeatTest();
+  return inList(requests, field, ({ audience, expirationSeconds }, at) =>
+    repeats(audience ?? '')
+      ? [duplicate(`${at}.audience`, audience)]
+      : checkTokenSeconds(expirationSeconds, `${at}.expirationSeconds`),
+  );
 }

@@ -1,8 +1,9 @@
 /** CSI nodes, which list the CSI drivers of a node. (pkg/apis/storage, pkg/registry/storage/csinode) Pure. */
-import { dnsSubdomain, labelKey } from '../../../api/objects/name-rules.ts';
+import { labelKey } from '../../../api/objects/name-rules.ts';
 import type { CSINode, CSINodeDriver } from '../../../api/schemas/generated/types/api-storage-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
-import { duplicate, invalidShown, invalidValue, required } from '../field-errors.ts';
+import { checkDriverName } from '../core/volumes/check-sources.ts';
+import { duplicate, invalidValue, required } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import {
   checkFilled,
@@ -11,16 +12,11 @@ import {
   checkUnique,
   inList,
   isSame,
-  repeatedIndexes,
+  repeatTest,
   when,
 } from '../meta/field-checks.ts';
-import { goText } from '../meta/go-syntax.ts';
-import { checkDriverName } from './driver-name.ts';
 
 export const csiNodes = kindStrategy<CSINode>({
-  name: dnsSubdomain,
-  countsGenerations: false,
-  hasStatus: false,
   needsVersion: true,
   check: ({ spec }) => [
     ...inList(spec?.drivers, 'spec.drivers', checkDriver),
@@ -30,7 +26,7 @@ export const csiNodes = kindStrategy<CSINode>({
     const before = new Map((old.spec?.drivers ?? []).map((driver) => [driver.name, fixedPart(driver)]));
     return (next.spec?.drivers ?? [])
       .filter((driver) => before.has(driver.name) && !isSame(fixedPart(driver), before.get(driver.name)))
-      .map((driver) => invalidShown('CSINodeDriver', goText(driver), 'field is immutable'));
+      .map((driver) => invalidValue('CSINodeDriver', driver, 'field is immutable'));
   },
 });
 
@@ -59,10 +55,10 @@ function checkDriver(
 
 /** As in kube-apiserver, the errors name the driver instead of the list `topologyKeys`. */
 function checkTopologyKeys(keys: readonly string[], field: string): FieldError[] {
-  const repeated = repeatedIndexes(keys);
-  return keys.flatMap((key, index) => [
+  const repeats = repeatTest();
+  return keys.flatMap((key) => [
     ...when(key === '', required(field)),
-    ...when(repeated.has(index), duplicate(field, key)),
+    ...when(repeats(key), duplicate(field, key)),
     ...checkName(labelKey, key, field),
   ]);
 }

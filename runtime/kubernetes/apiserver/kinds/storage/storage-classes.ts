@@ -2,7 +2,9 @@
  * Storage classes, and classes of volume attributes. (pkg/apis/storage, pkg/registry/storage/storageclass)
  * Pure.
  */
-import { dnsSubdomain, labelKey } from '../../../api/objects/name-rules.ts';
+
+import { bytesOfEntries } from '../../../api/objects/metadata-rules.ts';
+import { labelKey } from '../../../api/objects/name-rules.ts';
 import type { TopologySelectorTerm } from '../../../api/schemas/generated/types/api-core-v1.ts';
 import type {
   StorageClass,
@@ -20,7 +22,7 @@ import {
   checkUnique,
   inList,
   isSame,
-  repeatedIndexes,
+  repeatTest,
   when,
 } from '../meta/field-checks.ts';
 
@@ -30,9 +32,6 @@ const reclaimPolicies = ['Delete', 'Retain'];
 const bindingModes = ['Immediate', 'WaitForFirstConsumer'];
 
 export const storageClasses = kindStrategy<StorageClass>({
-  name: dnsSubdomain,
-  countsGenerations: false,
-  hasStatus: false,
   setDefaults: (object) => ({
     ...object,
     reclaimPolicy: object.reclaimPolicy ?? 'Delete',
@@ -55,9 +54,6 @@ export const storageClasses = kindStrategy<StorageClass>({
 });
 
 export const volumeAttributesClasses = kindStrategy<VolumeAttributesClass>({
-  name: dnsSubdomain,
-  countsGenerations: false,
-  hasStatus: false,
   check: ({ driverName, parameters }) => [
     ...checkFilledName(provisionerName, driverName, 'driverName'),
     ...(parameters
@@ -87,24 +83,19 @@ function checkKept(isKept: boolean, field: string): readonly FieldError[] {
 }
 
 function checkParameters(parameters: Readonly<Record<string, string>>): readonly FieldError[] {
-  const entries = Object.entries(parameters);
-  if (entries.length > maxParameters) return [tooLong('parameters', maxParameters)];
-  const size = entries.reduce(
-    (sum, pair) => sum + Buffer.byteLength(pair[0]) + Buffer.byteLength(pair[1]),
-    0,
-  );
+  if (Object.keys(parameters).length > maxParameters) return [tooLong('parameters', maxParameters)];
   return [
     ...when(Object.hasOwn(parameters, ''), invalidValue('parameters', '', 'field can not be empty.')),
-    ...when(size > maxParameterBytes, tooLong('parameters', maxParameterBytes)),
+    ...when(bytesOfEntries(parameters) > maxParameterBytes, tooLong('parameters', maxParameterBytes)),
   ];
 }
 
 function checkTopologies(terms: readonly TopologySelectorTerm[]): FieldError[] {
   const field = 'allowedTopologies';
-  const repeated = repeatedIndexes(terms.map(meaningOf));
-  return inList(terms, field, (term, at, index) => [
+  const repeats = repeatTest();
+  return inList(terms, field, (term, at) => [
     ...checkTerm(term, `${at}.matchLabelExpressions`),
-    ...when(repeated.has(index), duplicate(`${at}.matchLabelExpressions`, '')),
+    ...when(repeats(meaningOf(term)), duplicate(`${at}.matchLabelExpressions`, '')),
   ]);
 }
 

@@ -2,29 +2,10 @@
 import { isSet, listAt, numberAt, objectAt, stringAt } from '../../../api/objects/read-path.ts';
 import { conditionOf } from '../format.ts';
 import { humanDuration } from '../human-duration.ts';
+import type { Printers } from '../printer.ts';
 import { age, column, name, printer, text, wide } from '../printer.ts';
 
-function entryCount(object: unknown, ...fields: readonly string[]): number {
-  return fields.reduce((sum, field) => sum + Object.keys(objectAt(object, field)).length, 0);
-}
-
-export const configMaps = printer([
-  name,
-  column('Data', (object) => entryCount(object, 'data', 'binaryData')),
-  age,
-]);
-
-export const secrets = printer([
-  name,
-  text('Type', 'type'),
-  column('Data', (object) => entryCount(object, 'data')),
-  age,
-]);
-
-export const serviceAccounts = printer([name, age]);
-
-/** For RoleBindings and ClusterRoleBindings. */
-export const roleBindings = printer([
+const roleBindings = printer([
   name,
   column('Role', (object) => `${stringAt(object, 'roleRef', 'kind')}/${stringAt(object, 'roleRef', 'name')}`),
   age,
@@ -33,18 +14,34 @@ export const roleBindings = printer([
   wide('ServiceAccounts', (object) => subjects(object, 'ServiceAccount')),
 ]);
 
-export const certificateSigningRequests = printer([
-  name,
-  age,
-  column('SignerName', (object) => stringAt(object, 'spec', 'signerName') || '<none>'),
-  text('Requestor', 'spec.username'),
-  column('RequestedDuration', (object) =>
-    isSet(object, 'spec', 'expirationSeconds')
-      ? humanDuration(numberAt(object, 'spec', 'expirationSeconds') * 1000)
-      : '<none>',
-  ),
-  column('Condition', requestCondition),
-]);
+export const accessPrinters: Printers = {
+  '/configmaps': printer([name, column('Data', (object) => entryCount(object, 'data', 'binaryData')), age]),
+  '/secrets': printer([
+    name,
+    text('Type', 'type'),
+    column('Data', (object) => entryCount(object, 'data')),
+    age,
+  ]),
+  '/serviceaccounts': printer([name, age]),
+  'rbac.authorization.k8s.io/clusterrolebindings': roleBindings,
+  'rbac.authorization.k8s.io/rolebindings': roleBindings,
+  'certificates.k8s.io/certificatesigningrequests': printer([
+    name,
+    age,
+    text('SignerName', 'spec.signerName', '<none>'),
+    text('Requestor', 'spec.username'),
+    column('RequestedDuration', (object) =>
+      isSet(object, 'spec', 'expirationSeconds')
+        ? humanDuration(numberAt(object, 'spec', 'expirationSeconds') * 1000)
+        : '<none>',
+    ),
+    column('Condition', requestCondition),
+  ]),
+};
+
+function entryCount(object: unknown, ...fields: readonly string[]): number {
+  return fields.reduce((sum, field) => sum + Object.keys(objectAt(object, field)).length, 0);
+}
 
 function subjects(binding: unknown, kind: string): string {
   return listAt(binding, 'subjects')

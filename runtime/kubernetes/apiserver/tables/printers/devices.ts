@@ -1,13 +1,14 @@
 /** Printers for the kinds of dynamic resource allocation. Pure. */
 import { isSet } from '../../../api/objects/read-path.ts';
 import { isDeleted } from '../format.ts';
+import type { Printers } from '../printer.ts';
 import { age, column, name, printer, text } from '../printer.ts';
 
-export const devicePrinters = {
-  deviceclasses: printer([name, age]),
-  resourceclaims: printer([name, column('State', claimState), age]),
-  resourceclaimtemplates: printer([name, age]),
-  resourceslices: printer([
+export const devicePrinters: Printers = {
+  'resource.k8s.io/deviceclasses': printer([name, age]),
+  'resource.k8s.io/resourceclaims': printer([name, column('State', claimState), age]),
+  'resource.k8s.io/resourceclaimtemplates': printer([name, age]),
+  'resource.k8s.io/resourceslices': printer([
     name,
     text('Node', 'spec.nodeName'),
     text('Driver', 'spec.driver'),

@@ -1,47 +1,16 @@
 /** Printers for policies about pods, requests and objects, and for leases. Pure. */
 import { booleanAt, isSet, listAt, numberAt, objectAt, stringAt } from '../../../api/objects/read-path.ts';
 import { compareText, conditionOf, formatSelector } from '../format.ts';
-import {
-  age,
-  type Cell,
-  type Column,
-  column,
-  name,
-  nameOf,
-  type Printer,
-  printer,
-  text,
-} from '../printer.ts';
+import type { Printers } from '../printer.ts';
+import { age, type Cell, type Column, column, name, nameOf, printer, text } from '../printer.ts';
 
-export const podDisruptionBudgets = printer([
-  name,
-  column('Min Available', (object) => amount(object, 'minAvailable'), {
-    description: 'The minimum number of pods that must be available.',
-  }),
-  column('Max Unavailable', (object) => amount(object, 'maxUnavailable'), {
-    description: 'The maximum number of pods that may be unavailable.',
-  }),
-  column('Allowed Disruptions', (object) => numberAt(object, 'status', 'disruptionsAllowed'), {
-    type: 'integer',
-    description: 'Calculated number of pods that may be disrupted at this time.',
-  }),
-  age,
-]);
+const paramKind = column('ParamKind', (object) => {
+  const kind = objectAt(object, 'spec', 'paramKind');
+  if (!isSet(object, 'spec', 'paramKind')) return '<unset>';
+  return `${stringAt(kind, 'apiVersion')}/${stringAt(kind, 'kind')}`;
+});
 
-export const priorityClasses = printer([
-  name,
-  column('Value', (object) => numberAt(object, 'value'), { type: 'integer' }),
-  column('Global-Default', (object) => booleanAt(object, 'globalDefault') ?? false, { type: 'boolean' }),
-  age,
-  column('PreemptionPolicy', (object) => stringAt(object, 'preemptionPolicy')),
-]);
-
-export const runtimeClasses = printer([name, text('Handler', 'handler'), age]);
-
-export const leases = printer([name, text('Holder', 'spec.holderIdentity'), age]);
-
-/** For ValidatingWebhookConfigurations and MutatingWebhookConfigurations. */
-export const webhookConfigurations = printer([
+const webhookConfigurations = printer([
   name,
   column('Webhooks', (object) => listAt(object, 'webhooks').length, {
     type: 'integer',
@@ -50,30 +19,7 @@ export const webhookConfigurations = printer([
   age,
 ]);
 
-const paramKind = column('ParamKind', (object) => {
-  const kind = objectAt(object, 'spec', 'paramKind');
-  if (!isSet(object, 'spec', 'paramKind')) return '<unset>';
-  return `${stringAt(kind, 'apiVersion')}/${stringAt(kind, 'kind')}`;
-});
-
-export const mutatingAdmissionPolicies = printer([
-  name,
-  column('Mutations', (object) => listAt(object, 'spec', 'mutations').length, { type: 'integer' }),
-  paramKind,
-  age,
-]);
-
-export const validatingAdmissionPolicies = printer([
-  name,
-  column('Validations', (object) => listAt(object, 'spec', 'validations').length, {
-    type: 'integer',
-    description: 'Validations indicates the number of validation rules defined in this configuration',
-  }),
-  paramKind,
-  age,
-]);
-
-export const admissionPolicyBindings = printer([
+const admissionPolicyBindings = printer([
   name,
   text('PolicyName', 'spec.policyName'),
   column('ParamRef', (object) => {
@@ -86,35 +32,75 @@ export const admissionPolicyBindings = printer([
   age,
 ]);
 
-export const flowSchemas: Printer = {
-  ...printer([
+export const policyPrinters: Printers = {
+  'policy/poddisruptionbudgets': printer([
     name,
-    text('PriorityLevel', 'spec.priorityLevelConfiguration.name'),
-    column('MatchingPrecedence', (object) => numberAt(object, 'spec', 'matchingPrecedence')),
-    column(
-      'DistinguisherMethod',
-      (object) => stringAt(object, 'spec', 'distinguisherMethod', 'type') || '<none>',
-    ),
-    age,
-    column('MissingPL', (object) => stringAt(conditionOf(object, 'Dangling'), 'status') || '?', {
-      description: 'references a broken or non-existent PriorityLevelConfiguration',
+    column('Min Available', (object) => amount(object, 'minAvailable'), {
+      description: 'The minimum number of pods that must be available.',
     }),
+    column('Max Unavailable', (object) => amount(object, 'maxUnavailable'), {
+      description: 'The maximum number of pods that may be unavailable.',
+    }),
+    column('Allowed Disruptions', (object) => numberAt(object, 'status', 'disruptionsAllowed'), {
+      type: 'integer',
+      description: 'Calculated number of pods that may be disrupted at this time.',
+    }),
+    age,
   ]),
-  // Sort flow schemas in the order in which the server evaluates them.
-  compare: (a, b) =>
-    numberAt(a, 'spec', 'matchingPrecedence') - numberAt(b, 'spec', 'matchingPrecedence') ||
-    compareText(nameOf(a), nameOf(b)),
+  'scheduling.k8s.io/priorityclasses': printer([
+    name,
+    column('Value', (object) => numberAt(object, 'value'), { type: 'integer' }),
+    column('Global-Default', (object) => booleanAt(object, 'globalDefault') ?? false, { type: 'boolean' }),
+    age,
+    text('PreemptionPolicy', 'preemptionPolicy'),
+  ]),
+  'node.k8s.io/runtimeclasses': printer([name, text('Handler', 'handler'), age]),
+  'coordination.k8s.io/leases': printer([name, text('Holder', 'spec.holderIdentity'), age]),
+  'admissionregistration.k8s.io/mutatingwebhookconfigurations': webhookConfigurations,
+  'admissionregistration.k8s.io/validatingwebhookconfigurations': webhookConfigurations,
+  'admissionregistration.k8s.io/mutatingadmissionpolicies': printer([
+    name,
+    column('Mutations', (object) => listAt(object, 'spec', 'mutations').length, { type: 'integer' }),
+    paramKind,
+    age,
+  ]),
+  'admissionregistration.k8s.io/validatingadmissionpolicies': printer([
+    name,
+    column('Validations', (object) => listAt(object, 'spec', 'validations').length, {
+      type: 'integer',
+      description: 'Validations indicates the number of validation rules defined in this configuration',
+    }),
+    paramKind,
+    age,
+  ]),
+  'admissionregistration.k8s.io/validatingadmissionpolicybindings': admissionPolicyBindings,
+  'admissionregistration.k8s.io/mutatingadmissionpolicybindings': admissionPolicyBindings,
+  'flowcontrol.apiserver.k8s.io/flowschemas': {
+    ...printer([
+      name,
+      text('PriorityLevel', 'spec.priorityLevelConfiguration.name'),
+      column('MatchingPrecedence', (object) => numberAt(object, 'spec', 'matchingPrecedence')),
+      text('DistinguisherMethod', 'spec.distinguisherMethod.type', '<none>'),
+      age,
+      column('MissingPL', (object) => stringAt(conditionOf(object, 'Dangling'), 'status') || '?', {
+        description: 'references a broken or non-existent PriorityLevelConfiguration',
+      }),
+    ]),
+    // Sort flow schemas in the order in which the server evaluates them.
+    compare: (a, b) =>
+      numberAt(a, 'spec', 'matchingPrecedence') - numberAt(b, 'spec', 'matchingPrecedence') ||
+      compareText(nameOf(a), nameOf(b)),
+  },
+  'flowcontrol.apiserver.k8s.io/prioritylevelconfigurations': printer([
+    name,
+    text('Type', 'spec.type'),
+    limit('NominalConcurrencyShares', 'nominalConcurrencyShares'),
+    limit('Queues', 'limitResponse', 'queuing', 'queues'),
+    limit('HandSize', 'limitResponse', 'queuing', 'handSize'),
+    limit('QueueLengthLimit', 'limitResponse', 'queuing', 'queueLengthLimit'),
+    age,
+  ]),
 };
-
-export const priorityLevelConfigurations = printer([
-  name,
-  text('Type', 'spec.type'),
-  limit('NominalConcurrencyShares', 'nominalConcurrencyShares'),
-  limit('Queues', 'limitResponse', 'queuing', 'queues'),
-  limit('HandSize', 'limitResponse', 'queuing', 'handSize'),
-  limit('QueueLengthLimit', 'limitResponse', 'queuing', 'queueLengthLimit'),
-  age,
-]);
 
 function limit(title: string, ...path: readonly string[]): Column {
   return column(title, (object) => {

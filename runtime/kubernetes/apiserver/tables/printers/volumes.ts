@@ -1,13 +1,10 @@
 /** Printers for volumes, claims, storage classes and CSI drivers. Pure. */
 import { booleanAt, isSet, listAt, objectAt, stringAt, stringsAt } from '../../../api/objects/read-path.ts';
-import { isDeleted } from '../format.ts';
-import { age, type Column, column, name, nameOf, printer, text, wide } from '../printer.ts';
+import { className, isDeleted } from '../format.ts';
+import type { Printers } from '../printer.ts';
+import { age, type Column, column, name, printer, text, wide } from '../printer.ts';
 
 const classAnnotation = 'volume.beta.kubernetes.io/storage-class';
-const defaultAnnotations = [
-  'storageclass.kubernetes.io/is-default-class',
-  'storageclass.beta.kubernetes.io/is-default-class',
-];
 
 /** Access modes and their short names, in the order in which tables show them. */
 const accessModes = [
@@ -23,98 +20,86 @@ const storageClass = column('StorageClass', (object) => {
   const isAnnotated = isSet(annotations, classAnnotation);
   return isAnnotated ? stringAt(annotations, classAnnotation) : stringAt(object, 'spec', 'storageClassName');
 });
-const attributesClass = column(
-  'VolumeAttributesClass',
-  (object) => stringAt(object, 'spec', 'volumeAttributesClassName') || '<unset>',
-);
+const attributesClass = text('VolumeAttributesClass', 'spec.volumeAttributesClassName', '<unset>');
 const phase = column('Status', (object) =>
   isDeleted(object) ? 'Terminating' : stringAt(object, 'status', 'phase'),
 );
 
-export const persistentVolumes = printer([
-  name,
-  column('Capacity', (volume) => stringAt(volume, 'spec', 'capacity', 'storage') || '0'),
-  column('Access Modes', (volume) => formatModes(listAt(volume, 'spec', 'accessModes'))),
-  text('Reclaim Policy', 'spec.persistentVolumeReclaimPolicy'),
-  phase,
-  column('Claim', (volume) => {
-    const claim = objectAt(volume, 'spec', 'claimRef');
-    const isClaimed = isSet(volume, 'spec', 'claimRef');
-    return isClaimed ? `${stringAt(claim, 'namespace')}/${stringAt(claim, 'name')}` : '';
-  }),
-  storageClass,
-  attributesClass,
-  text('Reason', 'status.reason'),
-  age,
-  volumeMode,
-]);
-
-export const persistentVolumeClaims = printer([
-  name,
-  phase,
-  text('Volume', 'spec.volumeName'),
-  column('Capacity', (claim) =>
-    isBound(claim) ? stringAt(claim, 'status', 'capacity', 'storage') || '0' : '',
-  ),
-  column('Access Modes', (claim) =>
-    isBound(claim) ? formatModes(listAt(claim, 'status', 'accessModes')) : '',
-  ),
-  storageClass,
-  attributesClass,
-  age,
-  volumeMode,
-]);
-
-export const storageClasses = printer([
-  column(
-    'Name',
-    (object) => {
-      const annotations = objectAt(object, 'metadata', 'annotations');
-      const isDefault = defaultAnnotations.some((key) => annotations[key] === 'true');
-      return `${nameOf(object)}${isDefault ? ' (default)' : ''}`;
-    },
-    name.definition,
-  ),
-  text('Provisioner', 'provisioner'),
-  column('ReclaimPolicy', (object) => stringAt(object, 'reclaimPolicy') || 'Delete'),
-  column('VolumeBindingMode', (object) => stringAt(object, 'volumeBindingMode') || 'Immediate'),
-  column('AllowVolumeExpansion', (object) => booleanAt(object, 'allowVolumeExpansion') ?? false),
-  age,
-]);
-
-export const volumeAttachments = printer([
-  name,
-  column('Attacher', (object) => stringAt(object, 'spec', 'attacher'), { format: 'name' }),
-  text('PV', 'spec.source.persistentVolumeName'),
-  text('Node', 'spec.nodeName'),
-  flag('Attached', false, 'status', 'attached'),
-  age,
-]);
-
-export const volumeAttributesClasses = printer([name, text('DriverName', 'driverName'), age]);
-
-export const csiDrivers = printer([
-  name,
-  flag('AttachRequired', true, 'spec', 'attachRequired'),
-  flag('PodInfoOnMount', false, 'spec', 'podInfoOnMount'),
-  flag('StorageCapacity', false, 'spec', 'storageCapacity'),
-  column('TokenRequests', (driver) =>
-    isSet(driver, 'spec', 'tokenRequests')
-      ? listAt(driver, 'spec', 'tokenRequests')
-          .map((request) => stringAt(request, 'audience'))
-          .join(',')
-      : '<unset>',
-  ),
-  flag('RequiresRepublish', false, 'spec', 'requiresRepublish'),
-  column('Modes', (driver) => stringsAt(driver, 'spec', 'volumeLifecycleModes').join(',') || '<none>'),
-  age,
-]);
-
-export const csiNodes = printer([
-  name,
-  column('Drivers', (node) => listAt(node, 'spec', 'drivers').length, { type: 'integer' }),
-  age,
-]);
+export const volumePrinters: Printers = {
+  '/persistentvolumes': printer([
+    name,
+    text('Capacity', 'spec.capacity.storage', '0'),
+    column('Access Modes', (volume) => formatModes(listAt(volume, 'spec', 'accessModes'))),
+    text('Reclaim Policy', 'spec.persistentVolumeReclaimPolicy'),
+    phase,
+    column('Claim', (volume) => {
+      const claim = objectAt(volume, 'spec', 'claimRef');
+      const isClaimed = isSet(volume, 'spec', 'claimRef');
+      return isClaimed ? `${stringAt(claim, 'namespace')}/${stringAt(claim, 'name')}` : '';
+    }),
+    storageClass,
+    attributesClass,
+    text('Reason', 'status.reason'),
+    age,
+    volumeMode,
+  ]),
+  '/persistentvolumeclaims': printer([
+    name,
+    phase,
+    text('Volume', 'spec.volumeName'),
+    column('Capacity', (claim) =>
+      isBound(claim) ? stringAt(claim, 'status', 'capacity', 'storage') || '0' : '',
+    ),
+    column('Access Modes', (claim) =>
+      isBound(claim) ? formatModes(listAt(claim, 'status', 'accessModes')) : '',
+    ),
+    storageClass,
+    attributesClass,
+    age,
+    volumeMode,
+  ]),
+  'storage.k8s.io/storageclasses': printer([
+    className(
+      'storageclass.kubernetes.io/is-default-class',
+      'storageclass.beta.kubernetes.io/is-default-class',
+    ),
+    text('Provisioner', 'provisioner'),
+    text('ReclaimPolicy', 'reclaimPolicy', 'Delete'),
+    text('VolumeBindingMode', 'volumeBindingMode', 'Immediate'),
+    column('AllowVolumeExpansion', (object) => booleanAt(object, 'allowVolumeExpansion') ?? false),
+    age,
+  ]),
+  'storage.k8s.io/volumeattachments': printer([
+    name,
+    column('Attacher', (object) => stringAt(object, 'spec', 'attacher'), { format: 'name' }),
+    text('PV', 'spec.source.persistentVolumeName'),
+    text('Node', 'spec.nodeName'),
+    flag('Attached', false, 'status', 'attached'),
+    age,
+  ]),
+  'storage.k8s.io/volumeattributesclasses': printer([name, text('DriverName', 'driverName'), age]),
+  'storage.k8s.io/csidrivers': printer([
+    name,
+    flag('AttachRequired', true, 'spec', 'attachRequired'),
+    flag('PodInfoOnMount', false, 'spec', 'podInfoOnMount'),
+    flag('StorageCapacity', false, 'spec', 'storageCapacity'),
+    column('TokenRequests', (driver) =>
+      isSet(driver, 'spec', 'tokenRequests')
+        ? listAt(driver, 'spec', 'tokenRequests')
+            .map((request) => stringAt(request, 'audience'))
+            .join(',')
+        : '<unset>',
+    ),
+    flag('RequiresRepublish', false, 'spec', 'requiresRepublish'),
+    column('Modes', (driver) => stringsAt(driver, 'spec', 'volumeLifecycleModes').join(',') || '<none>'),
+    age,
+  ]),
+  'storage.k8s.io/csinodes': printer([
+    name,
+    column('Drivers', (node) => listAt(node, 'spec', 'drivers').length, { type: 'integer' }),
+    age,
+  ]),
+};
 
 function flag(title: string, otherwise: boolean, ...path: readonly string[]): Column {
   return column(title, (object) => booleanAt(object, ...path) ?? otherwise, { type: 'boolean' });

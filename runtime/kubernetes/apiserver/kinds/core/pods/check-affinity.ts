@@ -9,10 +9,16 @@ import type {
   PodAffinityTerm,
   TopologySpreadConstraint,
 } from '../../../../api/schemas/generated/types/api-core-v1.ts';
-import type { JsonObject } from '../../../../api/schemas/protobuf/json-value.ts';
 import type { FieldError } from '../../../../api/status.ts';
 import { duplicate, forbiddenField, invalidValue, required } from '../../field-errors.ts';
-import { checkName, checkOneOf, checkOptionalOneOf, inList, when } from '../../meta/field-checks.ts';
+import {
+  checkName,
+  checkOneOf,
+  checkOptionalOneOf,
+  inList,
+  repeatTest,
+  when,
+} from '../../meta/field-checks.ts';
 import { checkLabelSelector } from '../../meta/label-selector.ts';
 import { namespaceName } from '../../meta/names.ts';
 import { checkNodeSelector, checkNodeSelectorTerm } from '../node-selector.ts';
@@ -55,8 +61,8 @@ function checkTerm(term: PodAffinityTerm, field: string): readonly FieldError[] 
   const mismatched = new Set(mismatchLabelKeys);
   const at = `${field}.topologyKey`;
   return [
-    ...checkLabelSelector(labelSelector as JsonObject | undefined, `${field}.labelSelector`),
-    ...checkLabelSelector(term.namespaceSelector as JsonObject | undefined, `${field}.namespaceSelector`),
+    ...checkLabelSelector(labelSelector, `${field}.labelSelector`),
+    ...checkLabelSelector(term.namespaceSelector, `${field}.namespaceSelector`),
     ...(term.namespaces ?? []).flatMap((name) => checkName(namespaceName, name, `${field}.namespace`)),
     ...checkKeys(term, 'matchLabelKeys', field),
     ...checkKeys(term, 'mismatchLabelKeys', field),
@@ -92,14 +98,12 @@ function checkKeys(
  */
 function checkKeysInSelector(term: PodAffinityTerm, field: string): readonly FieldError[] {
   const { labelSelector, matchLabelKeys = [] } = term;
-  const seen = new Set(Object.keys(labelSelector?.matchLabels ?? {}));
+  const repeats = repeatTest(Object.keys(labelSelector?.matchLabels ?? {}));
   const positions = new Map(matchLabelKeys.map((key, index) => [key, index]));
   return (labelSelector?.matchExpressions ?? []).flatMap(({ key }) => {
     const index = positions.get(key);
-    const isDouble = index !== undefined && seen.has(key);
-    seen.add(key);
     return when(
-      isDouble,
+      repeats(key) && index !== undefined,
       invalidValue(`${field}[${index}]`, key, 'exists in both matchLabelKeys and labelSelector'),
     );
   });
@@ -134,7 +138,7 @@ export function checkSpread(
       ...checkOptionalOneOf(constraint.nodeTaintsPolicy, `${at}.nodeTaintsPolicy`, policies),
       ...checkKeys(constraint, 'matchLabelKeys', at),
       ...checkKeysInSelector(constraint, at),
-      ...checkLabelSelector(constraint.labelSelector as JsonObject | undefined, `${at}.labelSelector`),
+      ...checkLabelSelector(constraint.labelSelector, `${at}.labelSelector`),
     ];
   });
 }

@@ -17,6 +17,7 @@ import {
   checkName,
   checkPort,
   inList,
+  repeatTest,
   when,
 } from '../../meta/field-checks.ts';
 import { portName } from '../../meta/names.ts';
@@ -67,14 +68,12 @@ export function checkImageSpaces({ image = '' }: Container, field: string): read
 }
 
 function checkPorts(ports: readonly ContainerPort[] | undefined, field: string): readonly FieldError[] {
-  const names = new Set<string>();
+  const repeats = repeatTest();
   return inList(ports, field, ({ name = '', containerPort = 0, hostPort = 0, protocol }, at) => {
     const ofName = name === '' ? [] : checkName(portName, name, `${at}.name`);
-    const isRepeated = name !== '' && ofName.length === 0 && names.has(name);
-    names.add(name);
     return [
       ...ofName,
-      ...when(isRepeated, duplicate(`${at}.name`, name)),
+      ...when(repeats(name) && name !== '' && ofName.length === 0, duplicate(`${at}.name`, name)),
       ...(containerPort === 0
         ? [required(`${at}.containerPort`)]
         : checkPort(containerPort, `${at}.containerPort`)),

@@ -9,7 +9,7 @@ import type {
 } from '../../../../api/schemas/generated/types/api-core-v1.ts';
 import type { FieldError } from '../../../../api/status.ts';
 import { duplicate, forbiddenField, notFoundValue, required } from '../../field-errors.ts';
-import { inList, when } from '../../meta/field-checks.ts';
+import { inList, repeatTest, when } from '../../meta/field-checks.ts';
 import { checkContainer, checkImageSpaces } from './check-container.ts';
 import type { Volumes } from './check-mounts.ts';
 import {
@@ -33,18 +33,14 @@ function checkMainContainers(spec: PodSpec, volumes: Volumes, field: string): re
   // `ServedKind.normalize` gives null for an empty required list, as Go does.
   const containers = spec.containers ?? [];
   if (containers.length === 0) return [required(field)];
-  const names = new Set<string>();
+  const repeats = repeatTest();
   return [
-    ...inList(containers, field, (container, at) => {
-      const isRepeated = names.has(container.name);
-      names.add(container.name);
-      return [
-        ...checkContainer(container, spec, volumes, at),
-        ...when(isRepeated, duplicate(`${at}.name`, container.name)),
-        ...checkHooks(container, grace, at),
-        ...checkRestartRules(container, at),
-      ];
-    }),
+    ...inList(containers, field, (container, at) => [
+      ...checkContainer(container, spec, volumes, at),
+      ...when(repeats(container.name), duplicate(`${at}.name`, container.name)),
+      ...checkHooks(container, grace, at),
+      ...checkRestartRules(container, at),
+    ]),
     ...checkHostPorts(containers, field),
   ];
 }
@@ -52,11 +48,9 @@ function checkMainContainers(spec: PodSpec, volumes: Volumes, field: string): re
 const hooks = ['lifecycle', 'livenessProbe', 'readinessProbe', 'startupProbe'] as const;
 
 function checkInitContainers(spec: PodSpec, volumes: Volumes, field: string): readonly FieldError[] {
-  const names = new Set((spec.containers ?? []).map(({ name }) => name));
+  const repeats = repeatTest((spec.containers ?? []).map(({ name }) => name));
   return inList(spec.initContainers, field, (container, at) => {
     const { name, restartPolicy } = container;
-    const isRepeated = names.has(name);
-    names.add(name);
     const why = 'may not be set for init containers without restartPolicy=Always';
     const ofHooks =
       restartPolicy === 'Always'
@@ -67,7 +61,7 @@ function checkInitContainers(spec: PodSpec, volumes: Volumes, field: string): re
     return [
       ...checkContainer(container, spec, volumes, at),
       ...checkInitRestarts(container, at),
-      ...when(isRepeated && name !== '', duplicate(`${at}.name`, name)),
+      ...when(repeats(name) && name !== '', duplicate(`${at}.name`, name)),
       // Init containers run one after the other, so they may use the same ports. Each container is checked as
       // a list with one item, so the errors always have the index 0, as in kube-apiserver.
       ...checkHostPorts([container], field),
@@ -93,16 +87,14 @@ function checkEphemeral(spec: PodSpec, volumes: Volumes, field: string): readonl
   const others = new Set(
     [...(spec.containers ?? []), ...(spec.initContainers ?? [])].map(({ name }) => name),
   );
-  const names = new Set(others);
+  const repeats = repeatTest([...others]);
   const why = 'cannot be set for an Ephemeral Container';
   return inList(spec.ephemeralContainers, field, (container, at) => {
     const { name, targetContainerName: target = '' } = container;
-    const isRepeated = names.has(name);
-    names.add(name);
     return [
       ...checkContainer(container, spec, volumes, at),
       ...checkImageSpaces(container, at),
-      ...when(isRepeated, duplicate(`${at}.name`, name)),
+      ...when(repeats(name), duplicate(`${at}.name`, name)),
       ...when(target !== '' && !others.has(target), notFoundValue(`${at}.targetContainerName`, target)),
       ...notEphemeral
         .filter((part) => isSet(container[part]))
@@ -130,13 +122,11 @@ function checkHooks(container: Container, grace: GracePeriod, field: string): re
 }
 
 function checkHostPorts(containers: readonly Container[], field: string): readonly FieldError[] {
-  const seen = new Set<string>();
+  const repeats = repeatTest();
   return inList(containers, field, ({ ports }, at) =>
     inList(ports, `${at}.ports`, ({ protocol = '', hostIP = '', hostPort = 0 }, place) => {
       const key = `${protocol}/${hostIP}/${hostPort}`;
-      const isTaken = hostPort !== 0 && seen.has(key);
-      seen.add(key);
-      return when(isTaken, duplicate(`${place}.hostPort`, key));
+      return when(hostPort !== 0 && repeats(key), duplicate(`${place}.hostPort`, key));
     }),
   );
 }

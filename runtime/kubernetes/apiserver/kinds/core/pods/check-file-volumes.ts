@@ -14,7 +14,14 @@ import type {
 } from '../../../../api/schemas/generated/types/api-core-v1.ts';
 import type { FieldError } from '../../../../api/status.ts';
 import { forbiddenField, invalidValue, required } from '../../field-errors.ts';
-import { checkFileMode, checkFilled, inList, when } from '../../meta/field-checks.ts';
+import {
+  checkFileMode,
+  checkFilled,
+  checkTokenSeconds,
+  inList,
+  repeatTest,
+  when,
+} from '../../meta/field-checks.ts';
 import { checkLocalPath } from '../volumes/paths.ts';
 import { checkFieldSelector, checkResourceSelector, fieldsOfFiles } from './downward-api.ts';
 
@@ -42,16 +49,13 @@ export function checkDownwardApi(source: DownwardAPIVolumeSource, field: string)
 }
 
 export function checkProjected(volume: ProjectedVolumeSource, field: string): readonly FieldError[] {
-  const paths = new Set<string>();
+  const repeats = repeatTest();
   /**
    * Checks that no earlier file of the volume has the same path.
    * @param shown the value that kube-apiserver shows in the error
    */
-  const checkFree = (path: string, shown: string): readonly FieldError[] => {
-    const isTaken = path !== '' && paths.has(path);
-    paths.add(path);
-    return when(isTaken, invalidValue(field, shown, 'conflicting duplicate paths'));
-  };
+  const checkFree = (path: string, shown: string): readonly FieldError[] =>
+    when(path !== '' && repeats(path), invalidValue(field, shown, 'conflicting duplicate paths'));
   return [
     ...checkFileMode(volume.defaultMode, `${field}.defaultMode`),
     ...inList(volume.sources, `${field}.sources`, (source, at) =>
@@ -93,13 +97,8 @@ function checkProjection(
  */
 function checkToken(token: ServiceAccountTokenProjection, field: string, at: string): readonly FieldError[] {
   const { expirationSeconds: seconds = 0, path } = token;
-  const place = `${at}.expirationSeconds`;
   return [
-    ...when(seconds < 600, invalidValue(place, seconds, 'may not specify a duration less than 10 minutes')),
-    ...when(
-      seconds > 2 ** 32,
-      invalidValue(place, seconds, 'may not specify a duration larger than 2^32 seconds'),
-    ),
+    ...checkTokenSeconds(seconds, `${at}.expirationSeconds`),
     ...(path === '' ? [required(`${field}.path`)] : checkLocalPath(path, `${field}.path`)),
   ];
 }

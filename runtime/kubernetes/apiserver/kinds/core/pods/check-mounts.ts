@@ -4,48 +4,42 @@
  */
 import type {
   Container,
-  VolumeDevice,
   VolumeMount,
   VolumeSource,
 } from '../../../../api/schemas/generated/types/api-core-v1.ts';
 import type { FieldError } from '../../../../api/status.ts';
 import { forbiddenField, invalidValue, notFoundValue, notSupported } from '../../field-errors.ts';
-import { checkFilled, checkOneOf, inList, when } from '../../meta/field-checks.ts';
+import { checkFilled, checkOneOf, inList, repeatTest, when } from '../../meta/field-checks.ts';
 import { checkDescendingPath, hasBacksteps } from '../volumes/paths.ts';
 
 /** The valid volumes of the pod, by name. */
 export type Volumes = ReadonlyMap<string, VolumeSource>;
 
 export function checkMounts(container: Container, volumes: Volumes, field: string): readonly FieldError[] {
-  const paths = new Set<string>();
+  const repeats = repeatTest();
   const devices = podPathsOf(container.volumeDevices, ({ devicePath }) => devicePath);
-  return inList(container.volumeMounts, field, (mount, at) => {
-    const isRepeated = paths.has(mount.mountPath);
-    paths.add(mount.mountPath);
-    return [
-      ...checkFilled(mount.name, `${at}.name`),
-      ...when(!volumes.has(mount.name), notFoundValue(`${at}.name`, mount.name)),
-      ...checkFilled(mount.mountPath, `${at}.mountPath`),
-      ...when(isRepeated, invalidValue(`${at}.mountPath`, mount.mountPath, 'must be unique')),
-      ...checkNotDevice(mount, devices, at),
-      // In most errors of the next three checks, kube-apiserver omits the index of the mount.
-      ...checkSubPaths(mount, at, field),
-      ...checkPropagation(mount, container, `${field}.mountPropagation`),
-      ...checkRecursiveReadOnly(mount, `${field}.recursiveReadOnly`),
-    ];
-  });
+  return inList(container.volumeMounts, field, (mount, at) => [
+    ...checkFilled(mount.name, `${at}.name`),
+    ...when(!volumes.has(mount.name), notFoundValue(`${at}.name`, mount.name)),
+    ...checkFilled(mount.mountPath, `${at}.mountPath`),
+    ...when(repeats(mount.mountPath), invalidValue(`${at}.mountPath`, mount.mountPath, 'must be unique')),
+    ...checkNotListed(mount, 'mountPath', devices, at),
+    // In most errors of the next three checks, kube-apiserver omits the index of the mount.
+    ...checkSubPaths(mount, at, field),
+    ...checkPropagation(mount, container, `${field}.mountPropagation`),
+    ...checkRecursiveReadOnly(mount, `${field}.recursiveReadOnly`),
+  ]);
 }
 
 export function checkDevices(container: Container, volumes: Volumes, field: string): readonly FieldError[] {
-  const [paths, names] = [new Set<string>(), new Set<string>()];
+  const [repeatsPath, repeatsName] = [repeatTest(), repeatTest()];
   const mounts = podPathsOf(container.volumeMounts, ({ mountPath }) => mountPath);
   return inList(container.volumeDevices, field, (device, at) => {
     const { name, devicePath } = device;
     const source = volumes.get(name);
     const isClaim = source?.persistentVolumeClaim !== undefined || source?.ephemeral !== undefined;
-    const [hasName, hasPath] = [names.has(name), paths.has(devicePath)];
-    if (name !== '') names.add(name);
-    if (!hasBacksteps(devicePath)) paths.add(devicePath);
+    const hasName = name !== '' && repeatsName(name);
+    const hasPath = !hasBacksteps(devicePath) && repeatsPath(devicePath);
     const only = 'can only use volume source type of PersistentVolumeClaim or Ephemeral for block mode';
     return [
       ...checkFilled(name, `${at}.name`),
@@ -58,7 +52,7 @@ export function checkDevices(container: Container, volumes: Volumes, field: stri
         hasBacksteps(devicePath),
         invalidValue(`${at}.devicePath`, devicePath, "can not contain backsteps ('..')"),
       ),
-      ...checkNotMounted(device, mounts, at),
+      ...checkNotListed(device, 'devicePath', mounts, at),
     ];
   });
 }
@@ -78,30 +72,20 @@ function podPathsOf<T extends { readonly name: string }>(
   };
 }
 
-function checkNotDevice(mount: VolumeMount, devices: MountTargets, field: string): readonly FieldError[] {
-  const { name, mountPath } = mount;
+/** Checks that a mount shares neither its name nor its path with a device, or the other way round. */
+function checkNotListed<Key extends 'mountPath' | 'devicePath'>(
+  item: Readonly<Record<'name' | Key, string>>,
+  key: Key,
+  others: MountTargets,
+  field: string,
+): readonly FieldError[] {
+  const { name, [key]: path } = item;
+  const list = key === 'mountPath' ? 'volumeDevices' : 'volumeMounts';
   return [
+    ...when(others.names.has(name), invalidValue(`${field}.name`, name, `must not already exist in ${list}`)),
     ...when(
-      devices.names.has(name),
-      invalidValue(`${field}.name`, name, 'must not already exist in volumeDevices'),
-    ),
-    ...when(
-      devices.paths.has(mountPath),
-      invalidValue(`${field}.mountPath`, mountPath, 'must not already exist as a path in volumeDevices'),
-    ),
-  ];
-}
-
-function checkNotMounted(device: VolumeDevice, mounts: MountTargets, field: string): readonly FieldError[] {
-  const { name, devicePath } = device;
-  return [
-    ...when(
-      mounts.names.has(name),
-      invalidValue(`${field}.name`, name, 'must not already exist in volumeMounts'),
-    ),
-    ...when(
-      mounts.paths.has(devicePath),
-      invalidValue(`${field}.devicePath`, devicePath, 'must not already exist as a path in volumeMounts'),
+      others.paths.has(path),
+      invalidValue(`${field}.${key}`, path, `must not already exist as a path in ${list}`),
     ),
   ];
 }

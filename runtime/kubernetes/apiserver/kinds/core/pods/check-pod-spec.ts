@@ -7,7 +7,7 @@ import {
 } from '../../../../api/objects/name-rules.ts';
 import type { PodDNSConfig, PodSpec } from '../../../../api/schemas/generated/types/api-core-v1.ts';
 import type { FieldError } from '../../../../api/status.ts';
-import { duplicate, forbiddenField, invalidShown, invalidValue, required } from '../../field-errors.ts';
+import { duplicate, forbiddenField, invalidValue, required } from '../../field-errors.ts';
 import { checkAddress } from '../../meta/addresses.ts';
 import {
   checkFilledOneOf,
@@ -17,9 +17,9 @@ import {
   checkRange,
   ifSet,
   inList,
+  repeatTest,
   when,
 } from '../../meta/field-checks.ts';
-import { goText } from '../../meta/go-syntax.ts';
 import { checkLabels } from '../../meta/label-selector.ts';
 import { serviceAccountName } from '../../meta/names.ts';
 import { checkRequirements } from '../resource-requirements.ts';
@@ -137,12 +137,11 @@ function checkHostNetwork(spec: PodSpec, field: string, isPod: boolean): readonl
 }
 
 function checkGates({ schedulingGates }: PodSpec, field: string): readonly FieldError[] {
-  const seen = new Set<string>();
-  return inList(schedulingGates, field, ({ name }, at) => {
-    const isRepeated = seen.has(name);
-    seen.add(name);
-    return [...checkName(labelKey, name, at), ...when(isRepeated, duplicate(at, name))];
-  });
+  const repeats = repeatTest();
+  return inList(schedulingGates, field, ({ name }, at) => [
+    ...checkName(labelKey, name, at),
+    ...when(repeats(name), duplicate(at, name)),
+  ]);
 }
 
 function checkDns({ dnsPolicy, dnsConfig }: PodSpec, field: string): readonly FieldError[] {
@@ -164,16 +163,15 @@ function checkDns({ dnsPolicy, dnsConfig }: PodSpec, field: string): readonly Fi
 function checkDnsConfig(config: PodDNSConfig, field: string): readonly FieldError[] {
   const { nameservers = [], searches = [], options } = config;
   const at = `${field}.searches`;
-  const shown = goText(searches);
   const tooWide = 'must not have more than 2048 characters (including spaces) in the search list';
   return [
     ...when(
       nameservers.length > 3,
-      invalidShown(`${field}.nameservers`, goText(nameservers), 'must not have more than 3 nameservers'),
+      invalidValue(`${field}.nameservers`, nameservers, 'must not have more than 3 nameservers'),
     ),
     ...inList(nameservers, `${field}.nameservers`, checkAddress),
-    ...when(searches.length > 32, invalidShown(at, shown, 'must not have more than 32 search paths')),
-    ...when(searches.join(' ').length > 2048, invalidShown(at, shown, tooWide)),
+    ...when(searches.length > 32, invalidValue(at, searches, 'must not have more than 32 search paths')),
+    ...when(searches.join(' ').length > 2048, invalidValue(at, searches, tooWide)),
     ...inList(searches, at, checkSearchDomain),
     ...inList(options, `${field}.options`, ({ name = '' }, place) =>
       when(name === '', required(place, 'must not be empty')),

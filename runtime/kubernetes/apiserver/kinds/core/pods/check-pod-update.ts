@@ -11,12 +11,11 @@ import type {
   Toleration,
 } from '../../../../api/schemas/generated/types/api-core-v1.ts';
 import { stringifyJson } from '../../../../api/schemas/json-text.ts';
-import { isSameJson, type JsonValue } from '../../../../api/schemas/protobuf/json-value.ts';
+import { withoutUndefined } from '../../../../api/schemas/protobuf/json-value.ts';
 import type { FieldError } from '../../../../api/status.ts';
-import { forbiddenField, invalidShown, invalidValue } from '../../field-errors.ts';
+import { forbiddenField, invalidValue } from '../../field-errors.ts';
 import { describeChanges } from '../../meta/changes.ts';
-import { inList, when } from '../../meta/field-checks.ts';
-import { goText } from '../../meta/go-syntax.ts';
+import { inList, isSame, when } from '../../meta/field-checks.ts';
 
 const changeable = [
   '`spec.containers[*].image`',
@@ -44,10 +43,6 @@ export function checkPodSpecUpdate(next: PodSpec, old: PodSpec): readonly FieldE
     ...(isGated(old) ? checkGatedChanges(next, old) : []),
     ...when(!isSame(allowed, old), forbiddenField('spec', `${why}\n${describeChanges(old, allowed)}`)),
   ];
-}
-
-function isSame(a: unknown, b: unknown): boolean {
-  return isSameJson((a ?? null) as JsonValue, (b ?? null) as JsonValue);
 }
 
 function isGated({ schedulingGates }: PodSpec): boolean {
@@ -102,9 +97,7 @@ function withOldValues(next: PodSpec, old: PodSpec): PodSpec {
     spec.nodeSelector = old.nodeSelector;
     spec.affinity = withNodeAffinity(next, old);
   }
-  return Object.fromEntries(
-    Object.entries(spec).filter(([, value]) => value !== undefined),
-  ) as unknown as PodSpec;
+  return withoutUndefined(spec) as unknown as PodSpec;
 }
 
 function withNodeAffinity({ affinity: after }: PodSpec, { affinity: before }: PodSpec): PodSpec['affinity'] {
@@ -144,7 +137,7 @@ function checkGatedChanges(next: PodSpec, old: PodSpec): readonly FieldError[] {
   const isKept = Object.entries(old.nodeSelector ?? {}).every(([key, value]) => selector[key] === value);
   const why = 'only additions to spec.nodeSelector are allowed (no mutations or deletions)';
   return [
-    ...when(!isKept, invalidShown('spec.nodeSelector', goText(next.nodeSelector), why)),
+    ...when(!isKept, invalidValue('spec.nodeSelector', next.nodeSelector, why)),
     ...checkNodeAffinityKept(next.affinity?.nodeAffinity, old.affinity?.nodeAffinity),
   ];
 }
@@ -154,10 +147,7 @@ function checkNodeAffinityKept(
   old: NodeAffinity | undefined,
 ): readonly FieldError[] {
   const field = `spec.affinity.nodeAffinity.${must}.nodeSelectorTerms`;
-  const [after, before] = [next, old].map((affinity) => affinity?.[must]?.nodeSelectorTerms ?? []) as [
-    readonly NodeSelectorTerm[],
-    readonly NodeSelectorTerm[],
-  ];
+  const [after, before] = [next?.[must]?.nodeSelectorTerms ?? [], old?.[must]?.nodeSelectorTerms ?? []];
   if (before.length === 0) return [];
   if (before.length !== after.length) {
     const why = 'no additions/deletions to non-empty NodeSelectorTerms list are allowed';

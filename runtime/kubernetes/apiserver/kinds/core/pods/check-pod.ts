@@ -27,5 +27,5 @@ export function checkPodAnnotationsKept(next: ApiObject, old: ApiObject): readon
 }
 
 export function annotationsOf({ metadata }: ApiObject): Readonly<Record<string, string>> {
-  return (metadata.annotations ?? {}) as Readonly<Record<string, string>>;
+  return metadata.annotations ?? {};
 }

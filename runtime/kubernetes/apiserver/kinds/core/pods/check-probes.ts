@@ -18,8 +18,7 @@ import {
   checkPort,
   when,
 } from '../../meta/field-checks.ts';
-import { headerName } from '../../meta/names.ts';
-import { checkPortOrName } from '../../meta/port-or-name.ts';
+import { checkPortOrName, headerName } from '../../meta/names.ts';
 
 /** The grace period of the pod, in seconds. */
 export type GracePeriod = number | bigint | undefined;

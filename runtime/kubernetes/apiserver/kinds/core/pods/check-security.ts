@@ -8,15 +8,16 @@ import type {
   Sysctl,
 } from '../../../../api/schemas/generated/types/api-core-v1.ts';
 import type { FieldError } from '../../../../api/status.ts';
+import { duplicate, invalidValue, required } from '../../field-errors.ts';
 import {
-  duplicate,
-  invalidShown,
-  invalidValue,
-  notSupported,
-  required,
-  tooLong,
-} from '../../field-errors.ts';
-import { checkOneOf, checkOptionalOneOf, checkUserId, inList, when } from '../../meta/field-checks.ts';
+  checkLength,
+  checkOneOf,
+  checkOptionalOneOf,
+  checkUserId,
+  inList,
+  repeatTest,
+  when,
+} from '../../meta/field-checks.ts';
 import { checkDescendingPath } from '../volumes/paths.ts';
 import { checkWindowsOptions } from './check-windows.ts';
 
@@ -67,7 +68,7 @@ export function checkContainerSecurity(
   return [
     ...checkUserId(context.runAsUser, `${field}.runAsUser`),
     ...checkUserId(context.runAsGroup, `${field}.runAsGroup`),
-    ...(procMount === undefined ? [] : checkOneOf(procMount, `${field}.procMount`, ['Default', 'Unmasked'])),
+    ...checkOptionalOneOf(procMount, `${field}.procMount`, ['Default', 'Unmasked']),
     ...checkSeccomp(context.seccompProfile, `${field}.seccompProfile`),
     ...when(isHeld && privileged === true, contradicts('`privileged` to true')),
     ...(isHeld ? (capabilities?.add ?? []) : [])
@@ -110,13 +111,13 @@ export function checkAppArmor(profile: AppArmorProfile | undefined, field: strin
     ...(path.trim() !== path
       ? [invalidValue(at, path, 'must not be padded with whitespace')]
       : when(path === '', missing)),
-    ...when(Buffer.byteLength(path) > 4095, tooLong(at, 4095)),
+    ...checkLength(path, at, 4095),
   ];
 }
 
 function checkProfileType(type: string | undefined, name: string, field: string): readonly FieldError[] {
   if (!type) return [required(field, `type is required when ${name} is set`)];
-  return when(!profileTypes.includes(type), notSupported(field, type, profileTypes));
+  return checkOneOf(type, field, profileTypes);
 }
 
 const sysctlWords = '[a-z0-9]([-_a-z0-9]*[a-z0-9])?';
@@ -124,16 +125,14 @@ const sysctlName = `^(${sysctlWords}[\\./])*${sysctlWords}$`;
 const maxSysctlLength = 253;
 
 function checkSysctls(spec: PodSpec, context: PodSecurityContext, field: string): readonly FieldError[] {
-  const seen = new Set<string>();
+  const repeats = repeatTest();
   return inList(context.sysctls, field, ({ name }: Sysctl, at) => {
-    const isRepeated = seen.has(name);
-    seen.add(name);
     const why = `must have at most ${maxSysctlLength} characters and match regex ${sysctlName}`;
     const ofName =
       name === ''
         ? [required(`${at}.name`)]
         : isSysctl(name)
-          ? when(isRepeated, duplicate(`${at}.name`, name))
+          ? when(repeats(name), duplicate(`${at}.name`, name))
           : [invalidValue(`${at}.name`, name, why)];
     return [...ofName, ...checkNotOfNode(spec, name, `${at}.name`)];
   });
@@ -159,7 +158,7 @@ function checkNotOfNode(
   const isOfNetwork = dotted.startsWith('net.');
   const isOfIpc = /^(kernel\.(shm|msg)|fs\.mqueue\.)|^kernel\.sem$/.test(dotted);
   const why = (what: string): FieldError =>
-    invalidShown(field, JSON.stringify(name), `may not be specified when '${what}' is true`);
+    invalidValue(field, name, `may not be specified when '${what}' is true`);
   return [
     ...when(hostNetwork === true && isOfNetwork, why('hostNetwork')),
     ...when(hostIPC === true && isOfIpc, why('hostIPC')),

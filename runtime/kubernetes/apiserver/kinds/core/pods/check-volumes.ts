@@ -13,28 +13,8 @@ import {
   when,
 } from '../../meta/field-checks.ts';
 import { checkInitiatorLength, checkIscsi } from '../volumes/check-iscsi.ts';
-import {
-  checkAwsDisk,
-  checkAzureDisk,
-  checkAzureFile,
-  checkCephfs,
-  checkCinder,
-  checkDriver,
-  checkFibreChannel,
-  checkFlexVolume,
-  checkFlocker,
-  checkGceDisk,
-  checkGlusterfs,
-  checkHostPath,
-  checkNfs,
-  checkPhoton,
-  checkPortworx,
-  checkQuobyte,
-  checkRbd,
-  checkScaleIo,
-  checkStorageOs,
-  checkVsphere,
-} from '../volumes/check-sources.ts';
+import type { SourceChecks } from '../volumes/check-sources.ts';
+import { checkDriver, sharedChecks } from '../volumes/check-sources.ts';
 import { checkClaimTemplate } from '../volumes/claim-spec.ts';
 import { checkDescendingPath } from '../volumes/paths.ts';
 import { pullPolicies } from './check-container.ts';
@@ -63,51 +43,45 @@ export function checkVolumes(
   return { errors, valid };
 }
 
-type Sources = Required<VolumeSource>;
-type Check<K extends keyof Sources> = (
-  source: NonNullable<Sources[K]>,
-  field: string,
-) => readonly FieldError[];
-
 /**
  * The check for each type of volume, in the order of kube-apiserver. If a volume has two sources, the error
  * is for the second one.
  */
-const checks: { readonly [K in keyof Sources]: Check<K> } = {
+const checks: SourceChecks<VolumeSource> = {
   emptyDir: ({ sizeLimit }, field) =>
     when(
       sizeLimit !== undefined && compareQuantities(sizeLimit, '0') < 0,
       forbiddenField(`${field}.sizeLimit`, 'SizeLimit field must be a valid resource quantity'),
     ),
-  hostPath: checkHostPath,
+  hostPath: sharedChecks.hostPath,
   gitRepo: ({ repository, directory }, field) => [
     ...checkFilled(repository, `${field}.repository`),
     ...checkDescendingPath(directory, `${field}.directory`),
   ],
-  gcePersistentDisk: checkGceDisk,
-  awsElasticBlockStore: checkAwsDisk,
+  gcePersistentDisk: sharedChecks.gcePersistentDisk,
+  awsElasticBlockStore: sharedChecks.awsElasticBlockStore,
   secret: checkSecret,
-  nfs: checkNfs,
+  nfs: sharedChecks.nfs,
   iscsi: checkIscsi,
-  glusterfs: checkGlusterfs,
-  flocker: checkFlocker,
+  glusterfs: sharedChecks.glusterfs,
+  flocker: sharedChecks.flocker,
   persistentVolumeClaim: ({ claimName }, field) => checkFilled(claimName, `${field}.claimName`),
-  rbd: checkRbd,
-  cinder: checkCinder,
-  cephfs: checkCephfs,
-  quobyte: checkQuobyte,
+  rbd: sharedChecks.rbd,
+  cinder: sharedChecks.cinder,
+  cephfs: sharedChecks.cephfs,
+  quobyte: sharedChecks.quobyte,
   downwardAPI: checkDownwardApi,
-  fc: checkFibreChannel,
-  flexVolume: checkFlexVolume,
+  fc: sharedChecks.fc,
+  flexVolume: sharedChecks.flexVolume,
   configMap: checkConfigMap,
-  azureFile: checkAzureFile,
-  vsphereVolume: checkVsphere,
-  photonPersistentDisk: checkPhoton,
-  portworxVolume: checkPortworx,
-  azureDisk: checkAzureDisk,
-  storageos: checkStorageOs,
+  azureFile: sharedChecks.azureFile,
+  vsphereVolume: sharedChecks.vsphereVolume,
+  photonPersistentDisk: sharedChecks.photonPersistentDisk,
+  portworxVolume: sharedChecks.portworxVolume,
+  azureDisk: sharedChecks.azureDisk,
+  storageos: sharedChecks.storageos,
   projected: checkProjected,
-  scaleIO: checkScaleIo,
+  scaleIO: sharedChecks.scaleIO,
   csi: ({ driver, nodePublishSecretRef }, field) => {
     const name = nodePublishSecretRef?.name ?? '';
     const isMissing = nodePublishSecretRef !== undefined && name === '';
@@ -125,7 +99,7 @@ const checks: { readonly [K in keyof Sources]: Check<K> } = {
 };
 
 /** The types of volumes that a pod can have. */
-const kinds = Object.keys(checks) as readonly (keyof Sources)[];
+const kinds = Object.keys(checks) as readonly (keyof VolumeSource)[];
 
 /** The odd names that kube-apiserver uses in the error for a second source. */
 const oddNames: Readonly<Record<string, string>> = { cephfs: 'cephFS', downwardAPI: 'downwarAPI' };
@@ -133,7 +107,7 @@ const oddNames: Readonly<Record<string, string>> = { cephfs: 'cephFS', downwardA
 function checkSource(volume: Volume, podName: string | null, field: string): readonly FieldError[] {
   const [first, ...others] = kinds.filter((kind) => volume[kind] !== undefined);
   if (first === undefined) return [required(field, 'must specify a volume type')];
-  const check = checks[first] as Check<keyof Sources>;
+  const check = checks[first] as (source: object, field: string) => readonly FieldError[];
   const claim = `${podName}-${volume.name}`;
   return [
     // In these errors, kube-apiserver writes `persistentDisk` instead of `gcePersistentDisk`.

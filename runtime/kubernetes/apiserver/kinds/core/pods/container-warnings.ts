@@ -3,8 +3,10 @@
  * defined twice. (pkg/api/pod/warnings.go) Pure.
  */
 
-import { isWholeQuantity, type Quantities } from '../../../../api/quantities.ts';
+import type { Quantities } from '../../../../api/quantities.ts';
 import type { ContainerPort, EnvVar, PodSpec } from '../../../../api/schemas/generated/types/api-core-v1.ts';
+import { repeatTest } from '../../meta/field-checks.ts';
+import { warnOfFraction } from '../resource-names.ts';
 import { allContainers, type ContainerAtPath } from './all-containers.ts';
 
 export function warnOfContainers(spec: PodSpec, field: string): readonly string[] {
@@ -29,23 +31,13 @@ export function warnOfFractions(quantities: Quantities | undefined, field: strin
   return countedInBytes.flatMap((name) => warnOfFraction(quantities, name, field));
 }
 
-function warnOfFraction(quantities: Quantities | undefined, name: string, field: string): readonly string[] {
-  const quantity = quantities?.[name];
-  if (quantity === undefined || isWholeQuantity(quantity)) return [];
-  return [
-    `${field}[${name}]: fractional byte value ${JSON.stringify(quantity)} is invalid, must be an integer`,
-  ];
-}
-
 /** Warns of a variable that is set twice, unless the second value refers to the first value. */
 function warnOfVariables(variables: readonly EnvVar[], field: string): readonly string[] {
-  const seen = new Set<string>();
+  const repeats = repeatTest();
   return variables.flatMap(({ name, value = '', valueFrom }, index) => {
-    const isFirst = !seen.has(name);
-    seen.add(name);
     const reference = `$(${name})`;
     const extends_ = valueFrom === undefined && value !== reference && value.includes(reference);
-    if (isFirst || extends_) return [];
+    if (!repeats(name) || extends_) return [];
     const shown = JSON.stringify(name);
     return [
       `${field}[${index}]: hides previous definition of ${shown}, which may be dropped when using apply`,

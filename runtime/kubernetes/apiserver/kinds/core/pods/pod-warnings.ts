@@ -1,6 +1,7 @@
 /** Warnings for valid pods that are probably not as intended. (pkg/api/pod/warnings.go) Pure. */
 import type { PodSpec, Volume } from '../../../../api/schemas/generated/types/api-core-v1.ts';
 import { warnOfAddress } from '../../meta/addresses.ts';
+import { repeatTest } from '../../meta/field-checks.ts';
 import { warnOfClaimSpec } from '../volumes/claim-spec.ts';
 import { allContainers } from './all-containers.ts';
 import { warnOfContainers, warnOfFractions } from './container-warnings.ts';
@@ -133,11 +134,9 @@ function warnOfRepeated(spec: PodSpec, field: string): readonly string[] {
   const secrets = (spec.imagePullSecrets ?? []).map(({ name = '' }) => name);
   const aliases = (spec.hostAliases ?? []).map(({ ip }) => ip);
   const repeated = (values: readonly string[], list: string, what: string) => {
-    const seen = new Set<string>();
+    const repeats = repeatTest();
     return values.flatMap((value, index) => {
-      const isFirst = !seen.has(value);
-      seen.add(value);
-      if (isFirst) return [];
+      if (!repeats(value)) return [];
       return [`${field}.${list}[${index}].${what}: duplicate ${what} ${JSON.stringify(value)}`];
     });
   };

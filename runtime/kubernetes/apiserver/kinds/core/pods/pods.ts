@@ -1,14 +1,16 @@
 /** Pods. (pkg/registry/core/pod, pkg/apis/core/validation) Pure. */
-import { dnsLabel, dnsSubdomain } from '../../../../api/objects/name-rules.ts';
+import { dnsLabel } from '../../../../api/objects/name-rules.ts';
 import type { ApiObject } from '../../../../api/objects/object-bytes.ts';
 import type { Pod, PodStatus } from '../../../../api/schemas/generated/types/api-core-v1.ts';
+import { isSameJson } from '../../../../api/schemas/protobuf/json-value.ts';
 import type { FieldError } from '../../../../api/status.ts';
-import type { Strategy } from '../../../handlers/served-kind.ts';
+import type { Part } from '../../../handlers/served-kind.ts';
 import { forbiddenField } from '../../field-errors.ts';
+import { kindStrategy } from '../../kind.ts';
+import { describeChanges } from '../../meta/changes.ts';
 import { when } from '../../meta/field-checks.ts';
 import { each, withChanged, withDefaults } from '../../meta/set-defaults.ts';
-import { keepOwners } from '../../status-metadata.ts';
-import { ephemeralContainers } from '../ephemeral-containers.ts';
+import { keepOwners } from '../../metadata-updates.ts';
 import { annotationsOf, checkPod, checkPodAnnotationsKept, podSpecOf } from './check-pod.ts';
 import { checkPodStatus } from './check-pod-status.ts';
 import { checkPodSpecUpdate } from './check-pod-update.ts';
@@ -17,11 +19,31 @@ import { removeDisabledStatus } from './dropped-fields.ts';
 import { setSpecOfPodDefaults } from './pod-spec-defaults.ts';
 import { warnOfPodSpec } from './pod-warnings.ts';
 import { preparePod } from './prepare-pod.ts';
-import { checkProfilesMatch } from './profile-annotations.ts';
+import { checkProfilesMatch, mirrorAnnotation } from './profile-annotations.ts';
 import { podResize } from './resize.ts';
 
-export const pods: Strategy = {
-  name: dnsSubdomain,
+/**
+ * `pods/ephemeralcontainers` adds containers to a running pod. Ephemeral containers cannot be changed or
+ * removed. (ValidatePodEphemeralContainersUpdate)
+ */
+const ephemeralContainers: Part = {
+  writesOnly: ['spec.ephemeralContainers'],
+  /** Returns the old pod with the ephemeral containers that the client has sent. */
+  take: (sent, old) => {
+    const { ephemeralContainers: containers } = podSpecOf(sent);
+    const { ephemeralContainers: _, ...spec } = podSpecOf(old);
+    return {
+      ...old,
+      spec: { ...spec, ...(containers === undefined ? {} : { ephemeralContainers: containers }) },
+    };
+  },
+  check: (next, old) =>
+    Object.hasOwn(annotationsOf(old), mirrorAnnotation)
+      ? [forbiddenField('[]', 'static pods do not support ephemeral containers')]
+      : [...checkPod(next), ...checkPodAnnotationsKept(next, old), ...checkKept(next, old)],
+};
+
+export const pods = kindStrategy<ApiObject>({
   countsGenerations: true,
   hasStatus: true,
   resets: { '': ['status'], status: ['spec', 'metadata.deletionTimestamp', 'metadata.ownerReferences'] },
@@ -41,7 +63,7 @@ export const pods: Strategy = {
   parts: { ephemeralcontainers: ephemeralContainers, resize: podResize },
   warn,
   graceSeconds,
-};
+});
 
 const defaultGraceSeconds = 30;
 
@@ -135,4 +157,20 @@ function warn(object: ApiObject, old: ApiObject | null): readonly string[] {
     ...(why.length === 0 ? [] : [`${sentence}: [${why.join(' ')}]`]),
     ...warnOfPodSpec(podSpecOf(object), annotationsOf(object), ''),
   ];
+}
+
+/**
+ * Checks that no existing ephemeral container is changed or removed. Containers are compared by name, because
+ * a patch can change their order.
+ */
+function checkKept(next: ApiObject, old: ApiObject): readonly FieldError[] {
+  const field = 'spec.ephemeralContainers';
+  const after = new Map((podSpecOf(next).ephemeralContainers ?? []).map((one) => [one.name, one]));
+  return (podSpecOf(old).ephemeralContainers ?? []).flatMap((container) => {
+    const other = after.get(container.name);
+    const what = `existing ephemeral containers ${JSON.stringify(container.name)} may not be`;
+    if (other === undefined) return [forbiddenField(field, `${what} removed\n`)];
+    if (isSameJson(container, other)) return [];
+    return [forbiddenField(field, `${what} changed\n${describeChanges(container, other)}`)];
+  });
 }

@@ -4,7 +4,6 @@
  */
 import type { ApiObject } from '../../../../api/objects/object-bytes.ts';
 import type {
-  AppArmorProfile,
   Container,
   Pod,
   PodAffinity,
@@ -12,6 +11,7 @@ import type {
   PodCondition,
   PodSpec,
 } from '../../../../api/schemas/generated/types/api-core-v1.ts';
+import { isSame } from '../../meta/field-checks.ts';
 import { each, withChanged } from '../../meta/set-defaults.ts';
 import { checkAppArmor } from './check-security.ts';
 import { appArmorPrefix, profileOfAnnotation } from './profile-annotations.ts';
@@ -93,7 +93,7 @@ function withProfiles(object: ApiObject): ApiObject {
     const annotation = Object.hasOwn(annotations, key) ? annotations[key] : undefined;
     if (annotation === undefined) return container;
     const profile = own === undefined ? profileOfAnnotation(annotation) : null;
-    if (profile === null || checkAppArmor(profile, '').length > 0 || isSameProfile(profile, ofPod)) {
+    if (profile === null || checkAppArmor(profile, '').length > 0 || isSame(profile, ofPod)) {
       return container;
     }
     return { ...container, securityContext: { ...container.securityContext, appArmorProfile: profile } };
@@ -103,8 +103,4 @@ function withProfiles(object: ApiObject): ApiObject {
     containers: each(synced),
   });
   return { ...object, spec: changed };
-}
-
-function isSameProfile(a: AppArmorProfile, b: AppArmorProfile | undefined): boolean {
-  return a.type === b?.type && a.localhostProfile === b.localhostProfile;
 }

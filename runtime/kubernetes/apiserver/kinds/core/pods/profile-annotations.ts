@@ -72,21 +72,24 @@ export function checkProfilesMatch(annotations: Texts, spec: PodSpec, field: str
   const ofPod = spec.securityContext;
   const containers = allContainers(spec, field);
   const seccomp = containers.flatMap(({ container, field: at }) =>
-    matchSeccomp(
+    match(
+      'seccomp',
       annotations[`${seccompPrefix}${container.name}`],
       container.securityContext?.seccompProfile,
       `${at}.securityContext.seccompProfile`,
     ),
   );
   const appArmor = containers.flatMap(({ container, field: at }) =>
-    matchAppArmor(
+    match(
+      'apparmor',
       annotations[`${appArmorPrefix}${container.name}`],
       container.securityContext?.appArmorProfile ?? ofPod?.appArmorProfile,
       `${at}.securityContext.appArmorProfile`,
     ),
   );
   return [
-    ...matchSeccomp(
+    ...match(
+      'seccomp',
       annotations[seccompOfPod],
       ofPod?.seccompProfile,
       `${field}.securityContext.seccompProfile`,
@@ -126,34 +129,22 @@ function checkSeccomp(profile: string, field: string): readonly FieldError[] {
   return checkDescendingPath(profile.slice('localhost/'.length), field);
 }
 
-function matchSeccomp(
-  annotation: string | undefined,
-  profile: SeccompProfile | undefined,
-  field: string,
-): readonly FieldError[] {
-  const texts = { Unconfined: ['unconfined'], RuntimeDefault: ['runtime/default', 'docker/default'] };
-  return match('seccomp', annotation, profile, texts, field);
-}
-
-function matchAppArmor(
-  annotation: string | undefined,
-  profile: AppArmorProfile | undefined,
-  field: string,
-): readonly FieldError[] {
-  const texts = { Unconfined: ['unconfined'], RuntimeDefault: ['runtime/default'] };
-  return match('apparmor', annotation, profile, texts, field);
-}
+/** The annotations that stand for each type of profile, except `Localhost`. */
+const profileTexts = {
+  seccomp: { Unconfined: ['unconfined'], RuntimeDefault: ['runtime/default', 'docker/default'] },
+  apparmor: { Unconfined: ['unconfined'], RuntimeDefault: ['runtime/default'] },
+};
 
 function match(
-  what: string,
+  what: keyof typeof profileTexts,
   annotation: string | undefined,
   profile: SeccompProfile | AppArmorProfile | undefined,
-  texts: Readonly<Record<string, readonly string[]>>,
   field: string,
 ): readonly FieldError[] {
   if (annotation === undefined || profile === undefined) return [];
   const type = forbiddenField(`${field}.type`, `${what} type in annotation and field must match`);
   if (profile.type !== 'Localhost') {
+    const texts: Readonly<Record<string, readonly string[]>> = profileTexts[what];
     const known = Object.hasOwn(texts, profile.type) ? texts[profile.type] : undefined;
     return when(known !== undefined && !known.includes(annotation), type);
   }

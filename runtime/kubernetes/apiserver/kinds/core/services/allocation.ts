@@ -19,9 +19,8 @@ import type {
   ServiceSpec,
 } from '../../../../api/schemas/generated/types/api-core-v1.ts';
 import type { FieldError } from '../../../../api/status.ts';
-import { invalidShown, invalidValue } from '../../field-errors.ts';
+import { invalidValue } from '../../field-errors.ts';
 import { inList, when } from '../../meta/field-checks.ts';
-import { goText } from '../../meta/go-syntax.ts';
 import { isHeadless } from './cluster-addresses.ts';
 import { checkFamilyPolicy } from './ip-families.ts';
 import { hasAddresses, hasNodePorts, needsHealthCheck } from './kept-values.ts';
@@ -79,7 +78,7 @@ export function serviceClaimError(object: ApiObject, claim: string): FieldError 
   const [sort, value = ''] = claim.split('/');
   if (sort === claimSorts.address) {
     const why = `failed to allocate IP ${value}: provided IP is already allocated`;
-    return invalidShown('spec.clusterIPs', goText(spec.clusterIPs), why);
+    return invalidValue('spec.clusterIPs', spec.clusterIPs, why);
   }
   const at = (spec.ports ?? []).findIndex(({ nodePort }) => nodePort === Number(value));
   const field = at < 0 ? 'spec.healthCheckNodePort' : `spec.ports[${at}].nodePort`;
@@ -100,7 +99,7 @@ export function checkAllocation(range: AddressRange, spec: ServiceSpec): readonl
   const outside = (isHeadless(spec) ? [] : clusterIPs).flatMap((address) => {
     const valid = rangeOf(familyOf(address), range);
     const why = `failed to allocate IP ${address}: the provided IP (${address}) is not in the valid range. The range of valid IPs is ${valid}`;
-    return when(!isUsable(address, valid), invalidShown('spec.clusterIPs', goText(clusterIPs), why));
+    return when(!isUsable(address, valid), invalidValue('spec.clusterIPs', clusterIPs, why));
   });
   return [
     ...checkFamilyPolicy(spec),

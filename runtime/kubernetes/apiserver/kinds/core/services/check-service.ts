@@ -15,16 +15,17 @@ import {
   checkOptionalOneOf,
   checkPort,
   inList,
+  repeatTest,
   when,
 } from '../../meta/field-checks.ts';
 import { goText } from '../../meta/go-syntax.ts';
 import { checkLabels } from '../../meta/label-selector.ts';
-import { checkPortOrName } from '../../meta/port-or-name.ts';
+import { checkPortOrName } from '../../meta/names.ts';
 import { protocols } from '../endpoints.ts';
 import { checkTraffic } from './check-traffic.ts';
 import { isHeadless } from './cluster-addresses.ts';
 
-const hintsAnnotation = 'service.kubernetes.io/topology-aware-hints';
+export const hintsAnnotation = 'service.kubernetes.io/topology-aware-hints';
 const modeAnnotation = 'service.kubernetes.io/topology-mode';
 const rangesAnnotation = 'service.beta.kubernetes.io/load-balancer-source-ranges';
 const types = ['ClusterIP', 'ExternalName', 'LoadBalancer', 'NodePort'];
@@ -88,15 +89,13 @@ function checkOfType(spec: ServiceSpec): readonly FieldError[] {
 }
 
 function checkPorts(ports: readonly ServicePort[]): readonly FieldError[] {
-  const names = new Set<string>();
+  const repeats = repeatTest();
   return inList(ports, 'spec.ports', (port, at) => {
     const { name = '', targetPort = 0, appProtocol } = port;
-    const isRepeated = names.has(name);
-    names.add(name);
     return [
       ...when(ports.length > 1 && name === '', required(`${at}.name`)),
       ...(name === '' ? [] : checkName(dnsLabel, name, `${at}.name`)),
-      ...when(name !== '' && isRepeated, duplicate(`${at}.name`, name)),
+      ...when(name !== '' && repeats(name), duplicate(`${at}.name`, name)),
       ...checkPort(port.port, `${at}.port`),
       ...checkFilledOneOf(port.protocol, `${at}.protocol`, protocols),
       ...checkPortOrName(targetPort, `${at}.targetPort`),
@@ -125,29 +124,23 @@ function checkAffinity({ sessionAffinity = '', sessionAffinityConfig }: ServiceS
 }
 
 function checkNodePorts({ type }: ServiceSpec, ports: readonly ServicePort[]): readonly FieldError[] {
-  const seen = new Set<string>();
+  const repeats = repeatTest();
   const why = "may not be used when `type` is 'ClusterIP'";
   return [
     ...inList(ports, 'spec.ports', ({ nodePort = 0 }, at) =>
       when(type === 'ClusterIP' && nodePort !== 0, forbiddenField(`${at}.nodePort`, why)),
     ),
-    ...inList(ports, 'spec.ports', ({ nodePort = 0, protocol }, at) => {
-      const key = `${protocol}/${nodePort}`;
-      const isRepeated = nodePort !== 0 && seen.has(key);
-      seen.add(key);
-      return when(isRepeated, duplicate(`${at}.nodePort`, nodePort));
-    }),
+    ...inList(ports, 'spec.ports', ({ nodePort = 0, protocol }, at) =>
+      when(nodePort !== 0 && repeats(`${protocol}/${nodePort}`), duplicate(`${at}.nodePort`, nodePort)),
+    ),
   ];
 }
 
 function checkPairs(ports: readonly ServicePort[]): readonly FieldError[] {
-  const seen = new Set<string>();
+  const repeats = repeatTest();
   return inList(ports, 'spec.ports', ({ port, protocol = '' }, at) => {
-    const key = `${protocol}/${port}`;
-    const isRepeated = seen.has(key);
-    seen.add(key);
     const shown = { Name: '', Protocol: protocol, AppProtocol: null, Port: port, TargetPort: 0, NodePort: 0 };
-    return when(isRepeated, {
+    return when(repeats(`${protocol}/${port}`), {
       reason: 'FieldValueDuplicate',
       field: at,
       message: `Duplicate value: ${goText(shown)}`,

@@ -6,9 +6,9 @@
 import { readAddress } from '../../../../../base/ip-address.ts';
 import type { ServiceSpec } from '../../../../api/schemas/generated/types/api-core-v1.ts';
 import type { FieldError } from '../../../../api/status.ts';
-import { duplicate, invalidShown, invalidValue, notSupported, required } from '../../field-errors.ts';
+import { duplicate, invalidShown, invalidValue, required } from '../../field-errors.ts';
 import { checkAddress, isDualStack } from '../../meta/addresses.ts';
-import { checkOptionalOneOf, inList, when } from '../../meta/field-checks.ts';
+import { checkOneOf, checkOptionalOneOf, inList, repeatTest, when } from '../../meta/field-checks.ts';
 import { goText } from '../../meta/go-syntax.ts';
 
 const field = 'spec.clusterIPs';
@@ -77,19 +77,18 @@ export function checkFamiliesKept(next: ServiceSpec, old: ServiceSpec): readonly
   if (isHeadless(next) || isHeadless(old)) return [];
   const [after, before] = [next.ipFamilies ?? [], old.ipFamilies ?? []];
   const at = 'spec.ipFamilies[0]';
-  const shown = goText(next.ipFamilies);
   if (after.length === before.length) {
     const isChanged = before.some((family, index) => family !== after[index]);
-    return when(isChanged, invalidShown(at, shown, 'may not change once set'));
+    return when(isChanged, invalidValue(at, next.ipFamilies, 'may not change once set'));
   }
   const isReduced = before.length > after.length;
   const isMoved = after.length > 0 && before.length > 0 && after[0] !== before[0];
   return [
     ...when(
       isReduced && (next.clusterIPs ?? []).length === 0,
-      invalidShown(at, shown, 'primary ipFamily can not be unset'),
+      invalidValue(at, next.ipFamilies, 'primary ipFamily can not be unset'),
     ),
-    ...when(isMoved, invalidShown(at, goText(next.clusterIPs), 'may not change once set')),
+    ...when(isMoved, invalidValue(at, next.clusterIPs, 'may not change once set')),
     ...when(
       isReduced && after.length === 1 && next.ipFamilyPolicy !== 'SingleStack',
       mustBeSingle(next, 'ipFamily'),
@@ -103,7 +102,7 @@ function mustBeSingle({ ipFamilyPolicy }: ServiceSpec, what: string): FieldError
 }
 
 function wrong(addresses: readonly string[], why: string): FieldError {
-  return invalidShown(field, goText(addresses), why);
+  return invalidValue(field, addresses, why);
 }
 
 function checkFirstAddress(
@@ -118,15 +117,11 @@ function checkFirstAddress(
 }
 
 function checkFamilies(given: readonly string[]): readonly FieldError[] {
-  const seen = new Set<string>();
-  return inList(given, 'spec.ipFamilies', (family, at) => {
-    const isRepeated = seen.has(family);
-    seen.add(family);
-    return [
-      ...when(!families.includes(family), notSupported(at, family, families)),
-      ...when(isRepeated, duplicate(at, family)),
-    ];
-  });
+  const repeats = repeatTest();
+  return inList(given, 'spec.ipFamilies', (family, at) => [
+    ...checkOneOf(family, at, families),
+    ...when(repeats(family), duplicate(at, family)),
+  ]);
 }
 
 function checkEach(addresses: readonly string[]): readonly FieldError[] {

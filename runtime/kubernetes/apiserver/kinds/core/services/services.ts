@@ -18,7 +18,7 @@ import { checkAddress, isAmbiguousAddress, warnOfAddress, warnOfRange } from '..
 import { checkOneOf, checkOptionalName, inList, when } from '../../meta/field-checks.ts';
 import { serviceNameRule } from '../../meta/names.ts';
 import { allocateService, checkAllocation, claimsOfService, serviceClaimError } from './allocation.ts';
-import { checkService } from './check-service.ts';
+import { checkService, hintsAnnotation } from './check-service.ts';
 import { checkAddressesKept, checkClusterAddresses, checkFamiliesKept } from './cluster-addresses.ts';
 import { withFamilies } from './ip-families.ts';
 import { keepValues, needsHealthCheck } from './kept-values.ts';
@@ -122,8 +122,6 @@ function checkIngress(
   ];
 }
 
-const hints = 'service.kubernetes.io/topology-aware-hints';
-
 function warn(object: ApiObject): readonly string[] {
   const spec = specOf(object);
   const isHeadless = spec.type === 'ClusterIP' && spec.clusterIP === 'None';
@@ -131,8 +129,8 @@ function warn(object: ApiObject): readonly string[] {
   const isAlias = spec.type === 'ExternalName';
   const sentences: readonly (readonly [boolean, string])[] = [
     [
-      Object.hasOwn((object.metadata.annotations ?? {}) as object, hints),
-      `annotation ${hints} is deprecated, please use service.kubernetes.io/topology-mode instead`,
+      Object.hasOwn((object.metadata.annotations ?? {}) as object, hintsAnnotation),
+      `annotation ${hintsAnnotation} is deprecated, please use service.kubernetes.io/topology-mode instead`,
     ],
     [
       isHeadless && (spec.loadBalancerIP ?? '') !== '',

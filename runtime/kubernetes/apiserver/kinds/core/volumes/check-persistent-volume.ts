@@ -20,28 +20,8 @@ import {
 import { namespaceName } from '../../meta/names.ts';
 import { checkNodeSelector } from '../node-selector.ts';
 import { checkInitiatorLength, checkIscsi } from './check-iscsi.ts';
-import {
-  checkAwsDisk,
-  checkAzureDisk,
-  checkAzureFile,
-  checkCephfs,
-  checkDriver,
-  checkFibreChannel,
-  checkFlexVolume,
-  checkFlocker,
-  checkGceDisk,
-  checkGlusterfs,
-  checkHostPath,
-  checkNfs,
-  checkPhoton,
-  checkPortworx,
-  checkQuobyte,
-  checkRbd,
-  checkReference,
-  checkScaleIo,
-  checkStorageOs,
-  checkVsphere,
-} from './check-sources.ts';
+import type { SourceChecks } from './check-sources.ts';
+import { checkDriver, checkReference, sharedChecks } from './check-sources.ts';
 import { checkAccessModes, volumeModes } from './claim-spec.ts';
 import { checkNoBacksteps, isRoot } from './paths.ts';
 
@@ -100,29 +80,23 @@ function checkAffinity({ nodeAffinity }: PersistentVolumeSpec, field: string): r
   return checkNodeSelector(nodes, `${field}.required`);
 }
 
-type Sources = { readonly [K in keyof Required<PersistentVolumeSource>]: Check<K> };
-type Check<K extends keyof PersistentVolumeSource> = (
-  source: NonNullable<PersistentVolumeSource[K]>,
-  field: string,
-) => readonly FieldError[];
-
 /**
  * The check for each type of volume, in the order of kube-apiserver. If a volume has two sources, the error
  * is for the second one.
  */
-const checks: Sources = {
-  hostPath: checkHostPath,
-  gcePersistentDisk: checkGceDisk,
-  awsElasticBlockStore: checkAwsDisk,
+const checks: SourceChecks<PersistentVolumeSource> = {
+  hostPath: sharedChecks.hostPath,
+  gcePersistentDisk: sharedChecks.gcePersistentDisk,
+  awsElasticBlockStore: sharedChecks.awsElasticBlockStore,
   glusterfs: (source, field) => [
-    ...checkGlusterfs(source, field),
+    ...sharedChecks.glusterfs(source, field),
     ...checkEndpointsNamespace(source.endpointsNamespace, `${field}.endpointsNamespace`),
   ],
-  flocker: checkFlocker,
-  nfs: checkNfs,
-  rbd: checkRbd,
-  quobyte: checkQuobyte,
-  cephfs: checkCephfs,
+  flocker: sharedChecks.flocker,
+  nfs: sharedChecks.nfs,
+  rbd: sharedChecks.rbd,
+  quobyte: sharedChecks.quobyte,
+  cephfs: sharedChecks.cephfs,
   iscsi: (source, field) => [
     ...checkIscsi(source, field, 'must be valid format'),
     ...when(source.secretRef !== undefined && !source.secretRef.name, required(`${field}.secretRef.name`)),
@@ -131,18 +105,18 @@ const checks: Sources = {
     ...checkFilled(source.volumeID, `${field}.volumeID`),
     ...checkReference(source.secretRef, `${field}.secretRef`, true),
   ],
-  fc: checkFibreChannel,
-  flexVolume: checkFlexVolume,
-  azureFile: checkAzureFile,
-  vsphereVolume: checkVsphere,
-  photonPersistentDisk: checkPhoton,
-  portworxVolume: checkPortworx,
-  azureDisk: checkAzureDisk,
-  scaleIO: checkScaleIo,
+  fc: sharedChecks.fc,
+  flexVolume: sharedChecks.flexVolume,
+  azureFile: sharedChecks.azureFile,
+  vsphereVolume: sharedChecks.vsphereVolume,
+  photonPersistentDisk: sharedChecks.photonPersistentDisk,
+  portworxVolume: sharedChecks.portworxVolume,
+  azureDisk: sharedChecks.azureDisk,
+  scaleIO: sharedChecks.scaleIO,
   local: ({ path }, field) =>
     path === '' ? [required(`${field}.path`)] : checkNoBacksteps(path, `${field}.path`),
   storageos: (source, field) => [
-    ...checkStorageOs(source, field),
+    ...sharedChecks.storageos(source, field),
     ...when(
       source.secretRef !== undefined && !source.secretRef.namespace,
       required(`${field}.secretRef.namespace`),
@@ -162,7 +136,7 @@ export function checkSources(spec: PersistentVolumeSpec, name: string, field: st
   const given = persistentSources.filter((source) => spec[source] !== undefined);
   const [first, ...others] = given;
   if (first === undefined) return [required(field, 'must specify a volume type')];
-  const check = checks[first] as Check<keyof PersistentVolumeSource>;
+  const check = checks[first] as (source: object, field: string) => readonly FieldError[];
   const needsNode = given.includes('local') && spec.nodeAffinity === undefined;
   const portal = spec.iscsi?.targetPortal ?? '';
   return [

@@ -1,12 +1,11 @@
 /** Checks the spec of a PersistentVolumeClaim, or of a claim template. (pkg/apis/core/validation) Pure. */
 import { dnsSubdomain } from '../../../../api/objects/name-rules.ts';
-import { compareQuantities, isWholeQuantity } from '../../../../api/quantities.ts';
+import { compareQuantities } from '../../../../api/quantities.ts';
 import type {
   PersistentVolumeClaimSpec,
   PersistentVolumeClaimTemplate,
   TypedObjectReference,
 } from '../../../../api/schemas/generated/types/api-core-v1.ts';
-import type { JsonObject } from '../../../../api/schemas/protobuf/json-value.ts';
 import type { FieldError } from '../../../../api/status.ts';
 import { forbiddenField, invalidShown, invalidValue, notSupported, required } from '../../field-errors.ts';
 import {
@@ -18,15 +17,18 @@ import {
 } from '../../meta/field-checks.ts';
 import { checkLabelSelector, checkLabels } from '../../meta/label-selector.ts';
 import { namespaceName } from '../../meta/names.ts';
+import { warnOfFraction } from '../resource-names.ts';
 
 const accessModes = ['ReadOnlyMany', 'ReadWriteMany', 'ReadWriteOnce', 'ReadWriteOncePod'];
+/** This annotation is older than the field `storageClassName`. */
+export const classAnnotation = 'volume.beta.kubernetes.io/storage-class';
 export const volumeModes = ['Block', 'Filesystem'];
 
 export function checkClaimSpec(spec: PersistentVolumeClaimSpec, field: string): readonly FieldError[] {
   const modes = spec.accessModes ?? [];
   return [
     ...when(modes.length === 0, required(`${field}.accessModes`, 'at least 1 access mode is required')),
-    ...checkLabelSelector(spec.selector as JsonObject | undefined, `${field}.selector`),
+    ...checkLabelSelector(spec.selector, `${field}.selector`),
     ...checkAccessModes(modes, `${field}.accessModes`),
     ...checkSize(spec.resources?.requests?.storage, `${field}.resources[storage]`),
     ...checkOptionalName(dnsSubdomain, spec.storageClassName, `${field}.storageClassName`),
@@ -63,12 +65,9 @@ export function checkClaimTemplate(
 
 export function warnOfClaimSpec(spec: PersistentVolumeClaimSpec, field: string): readonly string[] {
   const { requests, limits } = spec.resources ?? {};
-  return Object.entries({ requests, limits }).flatMap(([name, quantities]) => {
-    const size = quantities?.storage;
-    if (size === undefined || isWholeQuantity(size)) return [];
-    const at = `${field}.resources.${name}[storage]`;
-    return [`${at}: fractional byte value ${JSON.stringify(size)} is invalid, must be an integer`];
-  });
+  return Object.entries({ requests, limits }).flatMap(([name, quantities]) =>
+    warnOfFraction(quantities, 'storage', `${field}.resources.${name}`),
+  );
 }
 
 function checkSize(size: string | undefined, field: string): readonly FieldError[] {

@@ -1,24 +1,23 @@
 /** PersistentVolumeClaims. (pkg/registry/core/persistentvolumeclaim, pkg/apis/core/validation) Pure. */
-import { dnsSubdomain, labelKey } from '../../../../api/objects/name-rules.ts';
+import { labelKey } from '../../../../api/objects/name-rules.ts';
 import type { ApiObject } from '../../../../api/objects/object-bytes.ts';
 import { compareQuantities, roundUpToMilli, roundUpToWhole } from '../../../../api/quantities.ts';
 import type {
   PersistentVolumeClaim,
   PersistentVolumeClaimSpec,
 } from '../../../../api/schemas/generated/types/api-core-v1.ts';
-import { isSameJson, type JsonObject } from '../../../../api/schemas/protobuf/json-value.ts';
+import { isSameJson, withoutUndefined } from '../../../../api/schemas/protobuf/json-value.ts';
 import type { FieldError } from '../../../../api/status.ts';
-import type { Strategy } from '../../../handlers/served-kind.ts';
 import { forbiddenField, invalidValue, notSupported, required } from '../../field-errors.ts';
+import { kindStrategy } from '../../kind.ts';
 import { describeChanges } from '../../meta/changes.ts';
-import { checkName, when } from '../../meta/field-checks.ts';
+import { checkName, checkUnchanged, when } from '../../meta/field-checks.ts';
+import { withChanged } from '../../meta/set-defaults.ts';
 import { isNative } from '../resource-names.ts';
 import { checkClassChange } from './attributes-class.ts';
-import { checkClaimSpec, warnOfClaimSpec } from './claim-spec.ts';
+import { checkClaimSpec, classAnnotation, warnOfClaimSpec } from './claim-spec.ts';
 import { setClaimSpecDefaults } from './volume-defaults.ts';
 
-/** This annotation is older than the field `storageClassName`. */
-const classAnnotation = 'volume.beta.kubernetes.io/storage-class';
 const resizeStates = [
   'ControllerResizeInProgress',
   'ControllerResizeInfeasible',
@@ -27,9 +26,7 @@ const resizeStates = [
   'NodeResizePending',
 ].sort();
 
-export const persistentVolumeClaims: Strategy = {
-  name: dnsSubdomain,
-  countsGenerations: false,
+export const persistentVolumeClaims = kindStrategy<ApiObject>({
   hasStatus: true,
   setDefaults,
   prepareCreate: (object) => ({
@@ -42,7 +39,7 @@ export const persistentVolumeClaims: Strategy = {
   checkUpdate,
   checkStatusUpdate,
   warn,
-};
+});
 
 function specOf(object: ApiObject): PersistentVolumeClaimSpec {
   return (object as unknown as PersistentVolumeClaim).spec ?? {};
@@ -50,14 +47,11 @@ function specOf(object: ApiObject): PersistentVolumeClaimSpec {
 
 function setDefaults(object: ApiObject): ApiObject {
   const { status = {} } = object as unknown as PersistentVolumeClaim;
-  const rounded = (['capacity', 'allocatedResources'] as const).flatMap((name) => {
-    const quantities = status[name];
-    return quantities === undefined ? [] : [[name, roundUpToMilli(quantities)] as const];
-  });
+  const rounded = withChanged(status, { capacity: roundUpToMilli, allocatedResources: roundUpToMilli });
   return {
     ...object,
     spec: setClaimSpecDefaults(specOf(object)),
-    status: { ...status, ...Object.fromEntries(rounded), phase: status.phase || 'Pending' },
+    status: { ...rounded, phase: status.phase || 'Pending' },
   };
 }
 
@@ -78,10 +72,7 @@ function withoutDisabledFields(
 ): PersistentVolumeClaimSpec {
   const { dataSourceRef, ...others } = spec;
   const isForeign = (dataSourceRef?.namespace ?? '') !== '' && before.dataSourceRef === undefined;
-  return {
-    ...others,
-    ...(dataSourceRef === undefined || isForeign ? {} : { dataSourceRef }),
-  };
+  return isForeign ? others : spec;
 }
 
 /**
@@ -113,7 +104,7 @@ function checkUpdate(next: ApiObject, old: ApiObject): readonly FieldError[] {
   const [after, before] = [specOf(next), specOf(old)];
   const { status } = old as unknown as PersistentVolumeClaim;
   const comparable = withOldValues(next, old);
-  const isSame = isSameJson(comparable as unknown as JsonObject, before as unknown as JsonObject);
+  const isSame = isSameJson(comparable, before);
   const [size, oldSize] = [after, before].map((spec) => spec.resources?.requests?.storage);
   const isSmaller = compareQuantities(size, oldSize) < 0;
   const hasSize = compareQuantities(size, status?.capacity?.storage) > 0;
@@ -130,10 +121,7 @@ function checkUpdate(next: ApiObject, old: ApiObject): readonly FieldError[] {
       isSmaller && !hasSize,
       forbiddenField('spec.resources.requests.storage', 'field can not be less than status.capacity'),
     ),
-    ...when(
-      after.volumeMode !== before.volumeMode,
-      invalidValue('volumeMode', after.volumeMode ?? null, 'field is immutable'),
-    ),
+    ...checkUnchanged(after.volumeMode, before.volumeMode, 'volumeMode'),
     ...checkClassChange(after, before, status?.currentVolumeAttributesClassName !== undefined),
   ];
 }
@@ -159,7 +147,7 @@ function withOldValues(next: ApiObject, old: ApiObject): PersistentVolumeClaimSp
   if (isBound) {
     spec.volumeAttributesClassName = before.volumeAttributesClassName;
   }
-  return Object.fromEntries(Object.entries(spec).filter(([, value]) => value !== undefined));
+  return withoutUndefined(spec);
 }
 
 function annotationOf(object: ApiObject): string | undefined {
@@ -177,9 +165,9 @@ function checkClassAnnotation(next: ApiObject, old: ApiObject): readonly FieldEr
     specOf(old).storageClassName === undefined &&
     specOf(next).storageClassName === before &&
     (after === undefined || after === before);
-  const isChanged = !isUpgrade && (after ?? '') !== (before ?? '');
-  const field = `metadata.annotations.${classAnnotation}`;
-  return when(isChanged, invalidValue(field, after ?? '', 'field is immutable'));
+  return isUpgrade
+    ? []
+    : checkUnchanged(after ?? '', before ?? '', `metadata.annotations.${classAnnotation}`);
 }
 
 function checkStatusUpdate(next: ApiObject): readonly FieldError[] {

@@ -3,13 +3,11 @@
  * (pkg/api/persistentvolume/util.go) Pure.
  */
 
-import { isWholeQuantity } from '../../../../api/quantities.ts';
 import type { PersistentVolumeSpec } from '../../../../api/schemas/generated/types/api-core-v1.ts';
 import { warnOfNodeTerm } from '../node-selector.ts';
+import { warnOfFraction } from '../resource-names.ts';
+import { classAnnotation } from './claim-spec.ts';
 
-export type Annotations = Readonly<Record<string, string>> | undefined;
-
-const classAnnotation = 'volume.beta.kubernetes.io/storage-class';
 export const mountAnnotation = 'volume.beta.kubernetes.io/mount-options';
 const deprecatedSources = {
   photonPersistentDisk: 'deprecated in v1.11, non-functional in v1.16+',
@@ -22,13 +20,15 @@ const deprecatedSources = {
   flocker: 'deprecated in v1.22, non-functional in v1.25+',
 } as const;
 
-export function warnOfVolume(spec: PersistentVolumeSpec, annotations: Annotations = {}): readonly string[] {
+export function warnOfVolume(
+  spec: PersistentVolumeSpec,
+  annotations: Readonly<Record<string, string>> = {},
+): readonly string[] {
   const ofAnnotations = [
     [classAnnotation, 'deprecated since v1.8; use "storageClassName" attribute instead'],
     [mountAnnotation, 'deprecated since v1.31; use "mountOptions" attribute instead'],
   ] as const;
   const isRecycled = spec.persistentVolumeReclaimPolicy === 'Recycle';
-  const size = spec.capacity?.storage;
   return [
     ...ofAnnotations
       .filter(([key]) => annotations[key] !== undefined)
@@ -44,10 +44,6 @@ export function warnOfVolume(spec: PersistentVolumeSpec, annotations: Annotation
     ...(spec.nodeAffinity?.required?.nodeSelectorTerms ?? []).flatMap((term, index) =>
       warnOfNodeTerm(term, `spec.nodeAffinity.required.nodeSelectorTerms[${index}]`),
     ),
-    ...(size === undefined || isWholeQuantity(size)
-      ? []
-      : [
-          `spec.capacity[storage]: fractional byte value ${JSON.stringify(size)} is invalid, must be an integer`,
-        ]),
+    ...warnOfFraction(spec.capacity, 'storage', 'spec.capacity'),
   ];
 }

@@ -2,7 +2,7 @@
  * Persistent volumes. (pkg/registry/core/persistentvolume, pkg/api/persistentvolume,
  * pkg/apis/core/validation) Pure.
  */
-import { dnsSubdomain } from '../../../../api/objects/name-rules.ts';
+
 import type { ApiObject } from '../../../../api/objects/object-bytes.ts';
 import { stringAt } from '../../../../api/objects/read-path.ts';
 import {
@@ -16,16 +16,17 @@ import type {
   PersistentVolumeSource,
   PersistentVolumeSpec,
 } from '../../../../api/schemas/generated/types/api-core-v1.ts';
-import { isSameJson, type JsonObject, type JsonValue } from '../../../../api/schemas/protobuf/json-value.ts';
+import { isSameJson, type JsonValue, withoutUndefined } from '../../../../api/schemas/protobuf/json-value.ts';
 import type { FieldError } from '../../../../api/status.ts';
-import type { Strategy, Writer } from '../../../handlers/served-kind.ts';
+import type { Writer } from '../../../handlers/served-kind.ts';
 import { forbiddenField, invalidValue } from '../../field-errors.ts';
+import { kindStrategy } from '../../kind.ts';
 import { describeChanges } from '../../meta/changes.ts';
-import { when } from '../../meta/field-checks.ts';
+import { checkUnchanged, when } from '../../meta/field-checks.ts';
 import { withChanged, withDefaults } from '../../meta/set-defaults.ts';
 import { checkClassChange, checkVolumeClass } from './attributes-class.ts';
 import { checkVolumeSpec, persistentSources } from './check-persistent-volume.ts';
-import { type Annotations, mountAnnotation, warnOfVolume } from './persistent-volume-warnings.ts';
+import { mountAnnotation, warnOfVolume } from './persistent-volume-warnings.ts';
 import {
   azureDiskDefaults,
   hostPathDefaults,
@@ -34,9 +35,7 @@ import {
   scaleIoDefaults,
 } from './volume-defaults.ts';
 
-export const persistentVolumes: Strategy = {
-  name: dnsSubdomain,
-  countsGenerations: false,
+export const persistentVolumes = kindStrategy<ApiObject>({
   hasStatus: true,
   setDefaults,
   prepareCreate: (object) => ({ ...object, status: { phase: 'Pending' } }),
@@ -47,8 +46,8 @@ export const persistentVolumes: Strategy = {
     ...checkVolumeClass(specOf(object)),
   ],
   checkUpdate,
-  warn: (object) => warnOfVolume(specOf(object), object.metadata.annotations as Annotations),
-};
+  warn: (object) => warnOfVolume(specOf(object), object.metadata.annotations),
+});
 
 function specOf(object: ApiObject): PersistentVolumeSpec {
   return (object as unknown as PersistentVolume).spec ?? {};
@@ -126,22 +125,16 @@ function checkUpdate(next: ApiObject, old: ApiObject): readonly FieldError[] {
     !followsDisk &&
     !isNextRecord &&
     before.nodeAffinity !== undefined &&
-    !isSameJson(
-      withStableLabels(before.nodeAffinity, after.nodeAffinity),
-      (after.nodeAffinity ?? null) as JsonValue,
-    );
+    !isSameJson(withStableLabels(before.nodeAffinity, after.nodeAffinity), after.nodeAffinity ?? null);
   return [
     ...when(
-      !isSameJson(source as JsonObject, oldSource as JsonObject),
+      !isSameJson(source, oldSource),
       forbiddenField(
         'spec.persistentvolumesource',
         `spec.persistentvolumesource is immutable after creation\n${describeChanges(oldSource, source)}`,
       ),
     ),
-    ...when(
-      after.volumeMode !== before.volumeMode,
-      invalidValue('volumeMode', after.volumeMode ?? null, 'field is immutable'),
-    ),
+    ...checkUnchanged(after.volumeMode, before.volumeMode, 'volumeMode'),
     ...when(
       record !== oldRecord && !isNextRecord,
       forbiddenField(
@@ -162,10 +155,7 @@ function checkUpdate(next: ApiObject, old: ApiObject): readonly FieldError[] {
 }
 
 function sourceOf(spec: PersistentVolumeSpec): PersistentVolumeSource {
-  const entries = persistentSources
-    .map((name) => [name, spec[name]] as const)
-    .filter(([, source]) => source !== undefined);
-  return Object.fromEntries(entries);
+  return withoutUndefined(Object.fromEntries(persistentSources.map((name) => [name, spec[name]])));
 }
 
 /**
