@@ -18,6 +18,7 @@ import { describeRemovals } from './application/previous/removals.ts';
 import { resolveApplication } from './application/resolve-application.ts';
 import { buildExecutable, type Executable } from './binary/binary.ts';
 import type { Toolchain } from './binary/static/toolchain.ts';
+import type { BuildContext } from './context.ts';
 import { checkFormats } from './disk/plan-formats.ts';
 import { buildPackage, type PackageReport } from './linux-package/build-package.ts';
 import { makeParts } from './make-parts.ts';
@@ -73,19 +74,19 @@ const openMachineWarning =
 export async function buildImage(options: BuildOptions): Promise<BuildReport | PackageReport> {
   const { progress, recipeFile, lockFile, offline } = options;
   const cache = openCache();
-  const say = (text: string): void => progress.warn(text);
+  const warn = (text: string): void => progress.warn(text);
   const read = await readRecipe(recipeFile);
   // In a rebuild for verification, the recipe beside the image has all that it takes from the keys.
   const { located, signer, updateSigner } =
     options.signer === undefined
-      ? await chooseBuildKeys(read, recipeFile, options, say)
+      ? await chooseBuildKeys(read, recipeFile, options, warn)
       : { located: read, signer: options.signer, updateSigner: options.signer };
   const lock = lockFile === null ? null : await readLock(lockFile);
   const { inputsDirectory, exportDirectory } = options;
   if (lock !== null && inputsDirectory !== undefined)
     await progress.stage('inputs', () => importInputs(lock, cache, inputsDirectory));
   const architecture = architectureOf(options.architecture ?? located.recipe.architecture[0]!);
-  const access = { cache, offline, environment: process.env, warn: say };
+  const access = { cache, offline, environment: process.env, warn };
   const previous = await (options.previousFile === undefined
     ? findPrevious(options.outputDirectory, imageNameOf(located.recipe, builderVersion, architecture), access)
     : readPrevious(options.previousFile, access));
@@ -99,7 +100,7 @@ export async function buildImage(options: BuildOptions): Promise<BuildReport | P
   const { pins, removals, ...parsed } = await (fetchesApplication(located.recipe)
     ? progress.stage('application', resolve)
     : resolve());
-  if (removals && removals.deleted.length + removals.kept.length > 0) say(describeRemovals(removals));
+  if (removals && removals.deleted.length + removals.kept.length > 0) warn(describeRemovals(removals));
   for (const warning of warnAbout(parsed.recipe)) progress.warn(warning);
   requireOperators(parsed.recipe);
   requireWindow(parsed.recipe);
@@ -136,7 +137,7 @@ export async function buildImage(options: BuildOptions): Promise<BuildReport | P
   };
   const inputs = await progress.stage(
     'packages',
-    () => provideInputs({ plan, cache, lockFile, offline, warn: say, onToolchain: compile }),
+    () => provideInputs({ plan, cache, lockFile, offline, warn, onToolchain: compile }),
     (value) => `${devicePackages(value.lock).length} packages, ${value.fetched} fetched`,
   );
   for (const warning of await warnAboutPackages(cache, parsed.recipe, inputs.lock)) progress.warn(warning);
@@ -147,21 +148,33 @@ export async function buildImage(options: BuildOptions): Promise<BuildReport | P
       (sizeBytes) => `${Math.round(sizeBytes / 1e6)} MB in ${exportDirectory}`,
     );
   await using work = await temporaryDirectory(cache, 'building');
-  const { directory: workDirectory } = work;
-  const common = { plan, signer, cache, progress, workDirectory, recipeDirectory: path.dirname(recipeFile) };
-  const output = {
-    ...common,
-    updateSigner,
-    parsed,
+  const { sourceDateEpoch } = plan;
+  const context: BuildContext = {
+    ...inputs,
+    checkout,
+    cache,
+    offline,
     recipeFile,
-    inputs: { ...inputs, lock: { ...inputs.lock, ...pins } },
+    recipeDirectory: path.dirname(recipeFile),
+    parsed,
+    plan,
+    architecture,
+    sourceDateEpoch,
+    encryptsData: plan.dataEncryption !== undefined,
+    signer,
+    updateSigner,
+    lock: { ...inputs.lock, ...pins },
+    tools: { tree: inputs.toolTree, sourceDateEpoch },
+    workDirectory: work.directory,
     outputDirectory: options.outputDirectory,
     isQuick: options.isQuick ?? false,
+    progress,
+    warn,
   };
-  if (isPackage) return await buildPackage(output, compile(inputs.toolchain));
+  if (isPackage) return await buildPackage(context, compile(inputs.toolchain));
   return await publishImage({
-    ...output,
-    parts: await makeParts({ ...common, inputs }, compile(inputs.toolchain)),
+    ...context,
+    parts: await makeParts(context, compile(inputs.toolchain)),
     formats: [
       ...chosenFormats,
       // A rebuild for verification has no key to sign an installer.

@@ -66,7 +66,7 @@ t.test(
       tools,
       sizeBytes: espBytes,
       uki,
-      files: await uefiFiles(tools.tree, architecture, signer),
+      files: await uefiFiles({ packageTree: tools.tree, architecture, signer }),
       workDirectory: directory,
       output: at('esp.fat'),
     });

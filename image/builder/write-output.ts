@@ -12,15 +12,14 @@ import { commitOf } from '../../runtime/base/version.ts';
 import { operatorFingerprint } from '../../runtime/cluster/operator/operator-key.ts';
 import { withoutCredentials } from '../../runtime/components/rollout/source-credentials.ts';
 import { copiesName } from '../../runtime/machine/updates/copies/copy-format.ts';
-import type { Cache } from '../base/cache/cache.ts';
-import { version as builderVersion, checkout } from '../base/checkout.ts';
+import { version as builderVersion } from '../base/checkout.ts';
 import { readDirectory } from '../base/file-tree/read-directory.ts';
-import type { Progress } from '../base/progress.ts';
 import { addSlotFile } from './boot/esp.ts';
 import { deviceTreeDirectory, deviceTreeFiles } from './boot/raspberry-pi.ts';
 import { raspberryPi5UpdateFiles } from './boot/raspberry-pi-5.ts';
 import { archivesOf } from './containers/make-images.ts';
 import { listNodePackages } from './containers/node/list-packages.ts';
+import type { BuildContext } from './context.ts';
 import { writeBlockMap } from './disk/block-map.ts';
 import { compressImage } from './disk/compress.ts';
 import { writeFormat } from './disk/formats.ts';
@@ -30,41 +29,27 @@ import { sumsName } from './disk/sums.ts';
 import { sha256OfFile, writeDisk } from './disk/write-disk.ts';
 import { buildInstaller } from './installer/build-installer.ts';
 import type { ImageParts } from './make-parts.ts';
-import { devicePackages, type Inputs } from './packages/inputs.ts';
+import { devicePackages } from './packages/inputs.ts';
 import { packagesBeyond } from './packages/lock.ts';
 import { releaseNumber } from './packages/mirrors/release.ts';
 import { unpackPackages } from './packages/unpack.ts';
 import type { ImagePlan } from './plan/plan.ts';
-import type { ParsedRecipe } from './recipe/parse.ts';
 import { formatResolvedRecipe } from './recipe/resolve.ts';
 import type { BuildReport, OptionalFormat } from './report.ts';
 import { packedPrograms } from './root/engine.ts';
+import type { BillInput } from './sbom/components.ts';
 import { type PackageFacts, readPackageFacts } from './sbom/package-facts.ts';
 import { type FileRecord, recordFiles, recordImageFiles } from './sbom/provenance.ts';
 import { billNames, writeBills } from './sbom/write.ts';
 import { readOwnerSecrets } from './secrets/owner-secrets.ts';
 import { requireNoSecrets } from './secrets/require-no-secrets.ts';
-import type { BuildKeys } from './signing/build-keys.ts';
 import { digestOfRoot } from './signing/root-documents.ts';
 import { signSums } from './signing/sign-sums.ts';
-import type { Signer } from './signing/signer.ts';
 import { writeCopies, writeUpdateWithCopies } from './updates/write-copies.ts';
 import type { UpdateSource } from './updates/write-update.ts';
 
-export interface PublishOptions {
-  /** The recipe, with the content of all files that it names. */
-  readonly parsed: ParsedRecipe;
-  readonly recipeFile: string;
-  readonly plan: ImagePlan;
-  readonly signer: Signer;
-  readonly updateSigner: BuildKeys['updateSigner'];
-  readonly inputs: Inputs;
+export interface PublishOptions extends BuildContext {
   readonly parts: ImageParts;
-  readonly cache: Cache;
-  readonly progress: Progress;
-  readonly workDirectory: string;
-  readonly outputDirectory: string;
-  readonly isQuick: boolean;
   readonly formats: readonly OptionalFormat[];
 }
 
@@ -103,15 +88,11 @@ export async function publishImage(options: PublishOptions): Promise<BuildReport
 
 /** The last check, on all files that a machine gets. They may have only the secrets that it needs. */
 export async function requireNoKeysInRoot(
-  { parsed, recipeFile, progress }: Pick<PublishOptions, 'parsed' | 'recipeFile' | 'progress'>,
+  { parsed: { recipe }, recipeDirectory, progress }: BuildContext,
   tree: string,
 ): Promise<void> {
   await progress.stage('search for keys', async () => {
-    const { keys } = readOwnerSecrets({
-      directory: path.dirname(recipeFile),
-      recipe: parsed.recipe,
-      environment: process.env,
-    });
+    const { keys } = readOwnerSecrets({ directory: recipeDirectory, recipe, environment: process.env });
     await requireNoSecrets(keys, await readDirectory(tree), 'the system');
   });
 }
@@ -132,13 +113,11 @@ async function writeImage(options: PublishOptions, files: Files, layout: DiskLay
 }
 
 async function writeUpdateFile(options: PublishOptions, files: Files, layout: DiskLayout): Promise<void> {
-  const { updateSigner, cache, workDirectory } = options;
+  const { updateSigner } = options;
   await options.progress.stage('update', async () =>
     writeUpdateWithCopies({
-      cache,
-      isQuick: options.isQuick,
+      ...options,
       output: path.join(options.outputDirectory, files.update),
-      workDirectory,
       ...(await describeSlot(options, layout)),
       sign: updateSigner.signFile,
       updateKey: updateSigner.updateKey,
@@ -148,11 +127,11 @@ async function writeUpdateFile(options: PublishOptions, files: Files, layout: Di
 
 /** A machine that is flashed with this version can then pass it on, like one that has installed it. */
 async function addCopies(options: PublishOptions, layout: DiskLayout): Promise<void> {
-  const { plan, inputs, parts, signer, workDirectory } = options;
+  const { tools, parts, signer, workDirectory } = options;
   const file = path.join(workDirectory, copiesName);
   const keys = { sign: signer.signFile, updateKey: signer.updateKey };
   await writeCopies({ ...(await describeSlot(options, layout)), ...keys }, file);
-  await addSlotFile({ tree: inputs.toolTree, sourceDateEpoch: plan.sourceDateEpoch }, parts.espFile, file);
+  await addSlotFile(tools, parts.espFile, file);
 }
 
 async function describeSlot(options: PublishOptions, layout: DiskLayout) {
@@ -201,35 +180,19 @@ async function writeFormats(options: PublishOptions, files: Files, layout: DiskL
  * rebuilding the image.
  */
 async function writeDocuments(options: PublishOptions, files: Files, sha256: Digests): Promise<void> {
-  const { plan, parts, inputs, outputDirectory: out } = options;
+  const { plan, parts, cache, lock, packageTree, extraTree, outputDirectory: out } = options;
   const at = (name: string): string => path.join(out, name);
   await options.progress.stage('bills', async () => {
-    const { base, extra, npm } = inputs.lock;
     const packages = [
-      ...(await readPackageFacts(options.cache, base, inputs.packageTree)),
-      ...(inputs.extraTree === null
+      ...(await readPackageFacts(cache, lock.base, packageTree)),
+      ...(extraTree === null
         ? []
-        : await readPackageFacts(options.cache, packagesBeyond(extra, base), inputs.extraTree)),
+        : await readPackageFacts(cache, packagesBeyond(lock.extra, lock.base), extraTree)),
     ];
-    const inImages = await readImageFacts(options, parts.images);
     const recipeFiles = plan.files.map((file) => file.path);
-    const packed = packedPrograms(inputs.packageTree);
+    const packed = packedPrograms(packageTree);
     const records = await recordFiles({ tree: parts.tree, packages, recipeFiles, packed });
-    await writeBills(
-      out,
-      {
-        image: plan,
-        sha256: sha256.raw,
-        release: releaseNumber,
-        packages: [...packages, ...inImages],
-        integrities: npm,
-        nodePackages: await listNodePackages(plan.images, options.cache, path.dirname(options.recipeFile)),
-        builderVersion,
-        notices: parts.binary.notices.components,
-        sourceDateEpoch: plan.sourceDateEpoch,
-      },
-      [...records, ...(await imageRecords(parts.images))],
-    );
+    await writeBillsOf(options, parts, { sha256: sha256.raw, packages }, records);
   });
   await copyFile(parts.kernelFile, at(files.kernel));
   await copyFile(parts.initrdFile, at(files.initrd));
@@ -237,14 +200,39 @@ async function writeDocuments(options: PublishOptions, files: Files, sha256: Dig
   await writeSources(options, files, { node: parts.binary.nodeVersion, kernel: parts.modules.kernelVersion });
 }
 
+/**
+ * Writes the bills of materials of an image or a package.
+ * @param system its Debian packages, and `records` its files, without those of the container images
+ */
+export async function writeBillsOf(
+  context: BuildContext,
+  { binary, images }: Pick<ImageParts, 'binary' | 'images'>,
+  system: Pick<BillInput, 'sha256' | 'packages'>,
+  records: readonly FileRecord[] = [],
+): Promise<void> {
+  const { plan } = context;
+  const input = {
+    image: plan,
+    sha256: system.sha256,
+    release: releaseNumber,
+    packages: [...system.packages, ...(await readImageFacts(context, images))],
+    integrities: context.lock.npm,
+    nodePackages: await listNodePackages(plan.images, context.cache, context.recipeDirectory),
+    builderVersion,
+    notices: binary.notices.components,
+    sourceDateEpoch: plan.sourceDateEpoch,
+  };
+  await writeBills(context.outputDirectory, input, [...records, ...(await imageRecords(images))]);
+}
+
 /** Writes the files with which the build can be repeated. */
 export async function writeSources(
-  { plan, parsed, inputs, outputDirectory }: Omit<PublishOptions, 'parts' | 'formats'>,
+  { plan, parsed, lock, outputDirectory }: BuildContext,
   files: Pick<Files, 'lock' | 'recipe'>,
   versions: { readonly node: string; readonly kernel: string },
 ): Promise<void> {
   const at = (name: string): string => path.join(outputDirectory, name);
-  await writeFile(at(files.lock), `${JSON.stringify({ ...inputs.lock, ...versions }, null, 2)}\n`);
+  await writeFile(at(files.lock), `${JSON.stringify({ ...lock, ...versions }, null, 2)}\n`);
   // The recipe has the cluster's secret, so only its owner may read it.
   writeFileDurably(at(files.recipe), formatResolvedRecipe(parsed, plan), 0o600);
   // An engine does not build the same bytes twice, so the recipe beside the image names its result.
@@ -253,10 +241,7 @@ export async function writeSources(
 }
 
 /** Describes the packages that are used only in container images. */
-export async function readImageFacts(
-  { cache, inputs: { lock } }: Pick<PublishOptions, 'cache' | 'inputs'>,
-  images: ImageParts['images'],
-): Promise<PackageFacts[]> {
+async function readImageFacts({ cache, lock }: BuildContext, images: ImageParts['images']) {
   const known = [...lock.base, ...lock.extra];
   const facts: PackageFacts[] = [];
   for (const { name, packages } of lock.images) {
@@ -269,7 +254,7 @@ export async function readImageFacts(
   return facts;
 }
 
-export async function imageRecords(images: ImageParts['images']): Promise<readonly FileRecord[]> {
+async function imageRecords(images: ImageParts['images']): Promise<readonly FileRecord[]> {
   const records: FileRecord[] = [];
   for (const [index, { archive, directory }] of archivesOf(images).entries())
     records.push(...(await recordImageFiles(archive, directory, images[index]!.reference)));
@@ -277,7 +262,7 @@ export async function imageRecords(images: ImageParts['images']): Promise<readon
 }
 
 async function reportOf(options: PublishOptions, files: Files, sha256: Digests): Promise<BuildReport> {
-  const { plan, parts, inputs, progress, formats } = options;
+  const { plan, parts, lock, progress, formats } = options;
   const sizeOf = async (file: string): Promise<number> => (await stat(file)).size;
   const published = (name: string): Promise<number> => sizeOf(path.join(options.outputDirectory, name));
   return {
@@ -298,7 +283,7 @@ async function reportOf(options: PublishOptions, files: Files, sha256: Digests):
       ...(await byFormat(formats, (format) => published(files[format]!))),
     },
     slot: { sizeBytes: plan.slotBytes, freeBytes: plan.slotBytes - parts.root.dataBytes },
-    packages: devicePackages(inputs.lock).length,
+    packages: devicePackages(lock).length,
     kernelVersion: parts.modules.kernelVersion,
     stages: progress.times,
     seconds: progress.totalSeconds,
@@ -306,7 +291,7 @@ async function reportOf(options: PublishOptions, files: Files, sha256: Digests):
 }
 
 /** Returns the fields that the reports of images and of packages share. */
-export async function describeBuild(options: Omit<PublishOptions, 'parts' | 'formats'>) {
+export async function describeBuild(options: BuildContext) {
   const { plan, recipeFile } = options;
   return {
     format: 1 as const,
@@ -319,11 +304,11 @@ export async function describeBuild(options: Omit<PublishOptions, 'parts' | 'for
     }),
     updates: updatesOf(options),
     recipe: { name: path.basename(recipeFile), sha256: await sha256OfFile(recipeFile) },
-    commit: commitOf(checkout),
+    commit: commitOf(options.checkout),
   };
 }
 
-function updatesOf({ plan, signer }: Pick<PublishOptions, 'plan' | 'signer'>): BuildReport['updates'] {
+function updatesOf({ plan, signer }: BuildContext): BuildReport['updates'] {
   const { source, channel } = plan.updates;
   if (source === null || signer.updateRoot === undefined) return null;
   return { source: withoutCredentials(source), channel, root: digestOfRoot(signer.updateRoot) };

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import t from 'tap';
 import { until } from '../../runtime/testing/until.ts';
-import { Gateway } from '../local/qemu/lab/gateway.ts';
+import { openGateway } from '../local/qemu/lab/gateway.ts';
 import { encodeFrame, FrameReader, lengthBytes } from '../local/qemu/switch/frames.ts';
 import { bytesOf, decodePacket, encodeUdp } from '../local/qemu/switch/testing/packets.ts';
 import { VirtualSwitch } from '../local/qemu/switch/virtual-switch.ts';
@@ -30,7 +30,7 @@ t.test('a machine is found by its lease, and a published port can move to anothe
   closing.defer(() => rmSync(directory, { recursive: true }));
   const network = closing.adopt(new VirtualSwitch({ directory }), (one) => one.close());
   const published = [parsePublishedPort('0:30080')];
-  const gateway = await Gateway.open(await network.addPort('router'), 2, null, { published });
+  const gateway = await openGateway(await network.addPort('router'), 2, null, { published });
   closing.defer(() => gateway.close());
   const card = net.connect(await network.addPort('n1')).on('error', () => {});
   const [reader, searched] = [new FrameReader(), new Set<string>()];

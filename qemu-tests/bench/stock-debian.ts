@@ -148,7 +148,7 @@ export async function makeStockDebian(
     uki: signer.signProgram('the kernel image', uki),
     sizeBytes: espBytes,
     output: esp,
-    files: await uefiFiles(tree, architecture, signer),
+    files: await uefiFiles({ packageTree: tree, architecture, signer }),
     workDirectory: directory,
   });
   const file = path.join(directory, 'stock.raw');

@@ -3,11 +3,11 @@
  * because containers and machines that share a cache use the same ids for different processes.
  */
 
-import { createHash, randomBytes } from 'node:crypto';
-import { readlinkSync } from 'node:fs';
+import { hash, randomBytes } from 'node:crypto';
 import os from 'node:os';
 import path from 'node:path';
 import { readBootId } from '../../../runtime/base/boot-id.ts';
+import { readLinkOrNull } from '../../../runtime/base/files/optional-files.ts';
 
 /** `unknown`: the name has no owner, or the owner ran in another container, machine or boot. */
 export type OwnerState = 'running' | 'ended' | 'unknown';
@@ -31,13 +31,9 @@ export function ownerState(name: string): OwnerState {
 
 /** Identifies the set of processes whose ids this process can check. */
 function processNamespace(): string {
-  let identity: string;
-  try {
-    identity = `${readBootId() || os.hostname()}\n${readlinkSync('/proc/self/ns/pid')}`;
-  } catch {
-    identity = os.hostname();
-  }
-  return createHash('sha256').update(identity).digest('hex').slice(0, 12);
+  const namespace = readLinkOrNull('/proc/self/ns/pid');
+  const identity = namespace === null ? os.hostname() : `${readBootId() || os.hostname()}\n${namespace}`;
+  return hash('sha256', identity).slice(0, 12);
 }
 
 function isRunning(processId: number): boolean {

@@ -3,10 +3,15 @@ import { rename, rm, writeFile } from 'node:fs/promises';
 import { unfinishedPath } from './owner.ts';
 
 /** Readers see the complete old content or the complete new content, also after a power loss. */
-export async function replaceFile(file: string, content: string | Uint8Array): Promise<void> {
+export function replaceFile(file: string, content: string | Uint8Array): Promise<void> {
+  return replaceWith(file, (unfinished) => writeFile(unfinished, content, { flush: true }));
+}
+
+/** `write` creates a hidden file, which then replaces `file`. If `write` rejects, nothing stays. */
+export async function replaceWith(file: string, write: (unfinished: string) => Promise<void>): Promise<void> {
   const unfinished = unfinishedPath(file);
   try {
-    await writeFile(unfinished, content, { flush: true });
+    await write(unfinished);
     await rename(unfinished, file);
   } finally {
     await rm(unfinished, { force: true });

@@ -10,10 +10,10 @@ const abandonedMilliseconds = 24 * 60 * 60 * 1000;
 
 /** Deletes abandoned work, but nothing that belongs to a running process. */
 export async function sweepCache(cache: Cache, now = Date.now()): Promise<void> {
-  for (const name of await namesIn(cache.directory)) {
+  for (const name of await readdir(cache.directory).catch(() => [])) {
     const directory = path.join(cache.directory, name);
     const isWork = workKinds.some((kind) => kind === name);
-    for (const entry of await namesIn(directory)) {
+    for (const entry of await readdir(directory).catch(() => [])) {
       const file = path.join(directory, entry);
       if (!(isWork || entry.startsWith('.')) || !(await isAbandoned(file, now))) continue;
       // Ignore errors: the files may belong to another user, or a killed build's compiler may still write
@@ -21,10 +21,6 @@ export async function sweepCache(cache: Cache, now = Date.now()): Promise<void> 
       await rm(file, { recursive: true, force: true }).catch(() => {});
     }
   }
-}
-
-async function namesIn(directory: string): Promise<string[]> {
-  return readdir(directory).catch(() => []);
 }
 
 async function isAbandoned(file: string, now: number): Promise<boolean> {

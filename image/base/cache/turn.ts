@@ -41,10 +41,7 @@ async function create(file: string): Promise<boolean> {
 }
 
 async function isStale(file: string): Promise<boolean> {
-  try {
-    return Math.abs(Date.now() - (await stat(file)).mtimeMs) > staleMilliseconds;
-  } catch {
-    // The holder has released the lock in the meantime.
-    return false;
-  }
+  // The holder may have released the lock in the meantime.
+  const status = await stat(file).catch(() => null);
+  return status !== null && Math.abs(Date.now() - status.mtimeMs) > staleMilliseconds;
 }

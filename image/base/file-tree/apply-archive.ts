@@ -3,9 +3,10 @@
  * (OCI image specification, "Image Layer Filesystem Changeset"). Devices are left out: a container gets its
  * own /dev, and in the root file system they would give every user of the machine access to hardware.
  */
-import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import path from 'node:path';
+import { openScoped } from '../../../runtime/base/files/scoped-file.ts';
 import { decodeEntries, type StoredEntry, TarError } from '../../../runtime/base/formats/tar/decode.ts';
+import { contentOfOpenFile } from '../../../runtime/base/image-archive/content.ts';
 import {
   type DirectoryNode,
   directoryAt,
@@ -49,22 +50,13 @@ export function applyArchive(root: DirectoryNode, archive: string, options: Appl
 }
 
 function readEntries(archive: string): StoredEntry[] {
-  const file = openSync(archive, 'r');
-  try {
-    const { size } = fstatSync(file);
-    const entries = [
-      ...decodeEntries((offset, length) => {
-        const bytes = Buffer.alloc(Math.min(length, size));
-        return bytes.subarray(0, readSync(file, bytes, 0, bytes.length, offset));
-      }),
-    ];
-    const last = entries.at(-1);
-    if (last !== undefined && endOf(last) > size)
-      throw new TarError(`the archive ends within ${JSON.stringify(last.name)}`);
-    return entries;
-  } finally {
-    closeSync(file);
-  }
+  using file = openScoped(archive, 'r');
+  const { size, read } = contentOfOpenFile(file.descriptor);
+  const entries = [...decodeEntries(read)];
+  const last = entries.at(-1);
+  if (last !== undefined && endOf(last) > size)
+    throw new TarError(`the archive ends within ${JSON.stringify(last.name)}`);
+  return entries;
 }
 
 function endOf(entry: StoredEntry): number {

@@ -3,6 +3,7 @@ import { type FileHandle, open } from 'node:fs/promises';
 import type { Content } from './file-tree.ts';
 
 export const pieceBytes = 2 ** 20;
+const zeroPiece = Buffer.alloc(pieceBytes);
 
 export function sizeOf(content: Content): number {
   return 'bytes' in content ? content.bytes.length : content.sizeBytes;
@@ -28,8 +29,8 @@ export async function* contentBytes(content: Content): AsyncGenerator<Uint8Array
   yield* zeros(content.sizeBytes - end);
 }
 
-function* zeros(count: number): Generator<Uint8Array> {
-  for (let left = count; left > 0; left -= pieceBytes) yield Buffer.alloc(Math.min(left, pieceBytes));
+export function* zeros(count: number): Generator<Uint8Array> {
+  for (let left = count; left > 0; left -= pieceBytes) yield zeroPiece.subarray(0, left);
 }
 
 async function* readPiece(

@@ -12,13 +12,10 @@ export function runNpm(
   words: readonly string[],
   options: { readonly cwd?: string } = {},
 ): Promise<RunResult> {
-  const environment = Object.fromEntries(
-    Object.entries(process.env).filter((entry): entry is [string, string] => entry[1] !== undefined),
-  );
   const settings = findSudoUsersFile(process.env, '.npmrc');
   const ofUser = settings && {
     npm_config_userconfig: settings,
     npm_config_cache: path.join(os.homedir(), '.npm'),
   };
-  return run('npm', [...words, '--loglevel=error'], { ...options, env: { ...ofUser, ...environment } });
+  return run('npm', [...words, '--loglevel=error'], { ...options, env: { ...ofUser, ...process.env } });
 }

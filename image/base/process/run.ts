@@ -13,7 +13,7 @@ export interface RunOptions {
    * The complete environment. Default: `buildEnvironment()`, which takes only PATH from the user's
    * environment.
    */
-  readonly env?: Readonly<Record<string, string>>;
+  readonly env?: NodeJS.ProcessEnv;
   /** Shown in messages instead of the program's name. */
   readonly shownAs?: string;
   /** Gets each line of both outputs while the program runs. */

@@ -11,13 +11,13 @@ import type {
 import type { ApiObject } from '../../../runtime/kubernetes/api/objects/object-bytes.ts';
 import { typesFile } from '../../../runtime/kubernetes/api/schemas/generated-files.ts';
 import { parseJson } from '../../../runtime/kubernetes/api/schemas/json-text.ts';
+import { warningsOfUnused } from '../../../runtime/kubernetes/apiserver/differences/unused-kinds.ts';
 import { BuildError } from '../../base/build-error.ts';
 import { openCache } from '../../base/cache/cache.ts';
 import { findGenerated } from '../generate/generate.ts';
 import { type ApiKind, builtInResources, findKind, isDefinition, kindsWith } from './api-kinds.ts';
 import type { ApplicationContext } from './context.ts';
 import { DryApi, type Refusal } from './dry-api.ts';
-import { type HasAddon, unusedWarner } from './unused-objects.ts';
 
 const maxMessageLength = 400;
 
@@ -100,4 +100,26 @@ export function describeRefusal({ object, placeOf }: ParsedManifest, { field, me
     .filter((part) => part !== '')
     .join(': ')
     .replace(/\p{Cc}/gu, ' ');
+}
+
+type HasAddon = (name: 'ingress' | 'load-balancer') => boolean;
+
+const ownClass = { apiVersion: 'networking.k8s.io/v1', kind: 'IngressClass', metadata: { name: 'trivet' } };
+
+/** Gives the API's warnings about objects on which nothing acts, for the cluster that a recipe makes. */
+function unusedWarner(
+  objects: readonly ApiObject[],
+  hasAddon: HasAddon,
+): (object: ApiObject) => Promise<readonly string[]> {
+  const classes = [
+    ...objects.filter(({ kind }) => kind === ownClass.kind),
+    ...(hasAddon('ingress') ? [ownClass] : []),
+  ];
+  return (object) =>
+    warningsOfUnused(object, {
+      hasLoadBalancer: () => hasAddon('load-balancer'),
+      get: async (_resource, _namespace, name) => classes.find((one) => one.metadata.name === name) ?? null,
+      // No Service has an address before the cluster runs.
+      list: async (resource) => (resource === 'ingressClasses' ? classes : []),
+    });
 }

@@ -30,8 +30,8 @@ import {
 } from '../secrets/require-no-secrets.ts';
 import { askForUndo } from './ask-for-undo.ts';
 import type { Composed } from './compose/with-compose.ts';
+import { siteOfRecipe } from './consistency/application.ts';
 import { checkApplication } from './consistency/check-application.ts';
-import { siteOfRecipe } from './consistency/site-of-recipe.ts';
 import type { ApplicationContext } from './context.ts';
 import { type PinOptions, pinRecipeImages } from './pin-recipe-images.ts';
 import type { PreviousVersion } from './previous/compare-versions.ts';

@@ -13,13 +13,13 @@ import {
   type Notices,
   noticesFile,
 } from '../../../runtime/machine/licenses/notices.ts';
-import type { Architecture } from '../../base/architecture.ts';
-import { type Cache, cached, cacheKey } from '../../base/cache/cache.ts';
+import { cached, cacheKey } from '../../base/cache/cache.ts';
 import { temporaryDirectory } from '../../base/cache/temporary.ts';
 import type { Progress } from '../../base/progress.ts';
+import type { BuildContext } from '../context.ts';
 import { hostArchitecture } from '../tools/tools.ts';
 import { makeApplication } from './application/application.ts';
-import { bundleRuntime, type EntryPoints, type Linkage, runtimeEntryPoints } from './bundle.ts';
+import { bundleRuntime, type EntryPoints, type Linkage } from './bundle.ts';
 import { addInstaller } from './installer.ts';
 import { collectNotices } from './licenses/collect.ts';
 import { lockedCheckout } from './locked-checkout.ts';
@@ -33,11 +33,8 @@ import { readNodeFacts } from './static/node-facts.ts';
 import { compileSqlite } from './static/sqlite-objects.ts';
 import { findToolchain, type Toolchain } from './static/toolchain.ts';
 
-export interface BinaryOptions {
-  readonly checkout: string;
-  readonly architecture: Architecture;
+export interface BinaryOptions extends Pick<BuildContext, 'checkout' | 'architecture' | 'cache'> {
   readonly version: string;
-  readonly cache: Cache;
   /** Default: that of the package lists in the cache. */
   readonly toolchain?: Toolchain;
   readonly offline?: boolean | undefined;
@@ -68,13 +65,8 @@ export interface Executable {
   readonly notices: Notices;
 }
 
-export interface Binary extends Executable {
-  /** The same program with shared libraries, made by pkg; only for comparison. */
-  readonly dynamicFile: string;
-}
-
-/** Builds the static executable, and the dynamic one for comparison. */
-export async function buildBinary(options: BinaryOptions): Promise<Binary> {
+/** Builds the static executable, and for comparison the same program with shared libraries, made by pkg. */
+export async function buildBinary(options: BinaryOptions) {
   const executable = await buildExecutable(options);
   return { ...executable, dynamicFile: await buildDynamic(options) };
 }
@@ -214,13 +206,11 @@ async function makeBundles(options: BinaryOptions, checkout: string, linkage: Li
   const work = await temporaryDirectory(cache, 'bundling');
   const directory = path.join(work.directory, 'trivet');
   const files = await bundleRuntime({
+    ...options,
     checkout,
-    architecture: options.architecture,
-    version: options.version,
     linkage,
     commit: commitOf(options.checkout),
     outputDirectory: directory,
-    entryPoints: options.entryPoints ?? runtimeEntryPoints,
   });
   const data = await addSchemas({ checkout, cache, bundleDirectory: directory, bundledFiles: files });
   return { directory, files, data, [Symbol.asyncDispose]: () => work[Symbol.asyncDispose]() };

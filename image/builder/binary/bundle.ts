@@ -7,24 +7,22 @@ import path from 'node:path';
 import type { Plugin } from 'esbuild';
 import { messageOf } from '../../../runtime/base/message-of.ts';
 import { buildPage } from '../../../runtime/components/dashboard/build-page.ts';
-import type { Architecture } from '../../base/architecture.ts';
 import { BuildError } from '../../base/build-error.ts';
 import { version } from '../../base/checkout.ts';
+import type { BuildContext } from '../context.ts';
 import { writeChunks, writeWhole } from './chunks.ts';
 
 /** `static`: SQLite is linked into the executable; `dynamic`: its addon is a file beside the bundles. */
 export type Linkage = 'static' | 'dynamic';
 
-export interface BundleOptions {
-  readonly checkout: string;
-  readonly architecture: Architecture;
+export interface BundleOptions extends Pick<BuildContext, 'checkout' | 'architecture'> {
   readonly linkage: Linkage;
   /** The version of the recipe. */
   readonly version: string;
   readonly commit: string;
   readonly outputDirectory: string;
   /** Entry points to bundle instead of the runtime's. The tests give those of the example program. */
-  readonly entryPoints?: EntryPoints;
+  readonly entryPoints?: EntryPoints | undefined;
 }
 
 /** Source files in the checkout, by the name of their bundle. The program starts with the bundle `trivet`. */

@@ -12,16 +12,12 @@ import {
   packedFilesName,
   unitNames,
 } from '../../../runtime/machine/install/packed-files.ts';
-import type { Architecture } from '../../base/architecture.ts';
-import type { Cache } from '../../base/cache/cache.ts';
 import { makeImages } from '../containers/make-images.ts';
 import { imageFiles } from '../containers/write-image.ts';
+import type { BuildContext } from '../context.ts';
 import { buildNative } from '../native/build.ts';
 
-export interface InstallerOptions {
-  readonly checkout: string;
-  readonly cache: Cache;
-  readonly architecture: Architecture;
+export interface InstallerOptions extends Pick<BuildContext, 'checkout' | 'cache' | 'architecture'> {
   readonly bundleDirectory: string;
 }
 
@@ -29,14 +25,12 @@ export async function addInstaller(options: InstallerOptions): Promise<void> {
   const { checkout, cache, architecture, bundleDirectory } = options;
   const { native, pause } = await buildNative({ cache, architecture });
   const [image] = await makeImages({
+    ...options,
     images: [],
     packages: [],
-    packageFile: () => '',
     pause,
     recipeDirectory: checkout,
-    architecture,
     sourceDateEpoch: 1,
-    cache,
   });
   if (image === undefined) throw new Error('makeImages did not return the pause image');
   const sources = [
@@ -44,7 +38,7 @@ export async function addInstaller(options: InstallerOptions): Promise<void> {
     ...[imageFiles.config, imageFiles.manifest, imageFiles.description].map(
       (name) => [`images/${image.name}/${name}`, path.join(image.directory, name)] as const,
     ),
-    // The only file of the image (image/builder/containers/pause-image.ts).
+    // The only file of the image (image/builder/containers/make-images.ts).
     [`images/${image.name}/rootfs/pause`, pause] as const,
     ['native', native] as const,
   ];

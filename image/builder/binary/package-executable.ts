@@ -5,14 +5,12 @@
 import { chmod, copyFile, link, mkdir, open, readdir, readFile, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import path from 'node:path';
-import type { Architecture } from '../../base/architecture.ts';
 import { BuildError } from '../../base/build-error.ts';
 import { buildEnvironment, run } from '../../base/process/run.ts';
+import type { BuildContext } from '../context.ts';
 import type { NodePackage } from './node-package.ts';
 
-export interface PackageOptions {
-  readonly checkout: string;
-  readonly architecture: Architecture;
+export interface PackageOptions extends Pick<BuildContext, 'checkout' | 'architecture' | 'workDirectory'> {
   readonly node: NodePackage;
   readonly version: string;
   /**
@@ -20,8 +18,6 @@ export interface PackageOptions {
    * sees.
    */
   readonly bundleDirectory: string;
-  /** A directory that only this build uses. */
-  readonly workDirectory: string;
   readonly output: string;
 }
 
@@ -74,21 +70,13 @@ async function offerNode(home: string, options: PackageOptions): Promise<void> {
 }
 
 async function writeManifest(options: PackageOptions): Promise<void> {
-  const manifest = {
-    name: 'trivet',
-    version: options.version,
-    bin: 'trivet.cjs',
-    pkg: { assets: await bundlesBeside(options.bundleDirectory) },
-  };
+  // List every file, because pkg includes only the imports that it recognizes.
+  const assets = (await readdir(options.bundleDirectory)).filter((name) => name !== 'trivet.cjs').sort();
+  const manifest = { name: 'trivet', version: options.version, bin: 'trivet.cjs', pkg: { assets } };
   await writeFile(
     path.join(options.bundleDirectory, 'package.json'),
     `${JSON.stringify(manifest, null, 2)}\n`,
   );
-}
-
-/** List every file, because pkg includes only the imports that it recognizes. */
-async function bundlesBeside(directory: string): Promise<readonly string[]> {
-  return (await readdir(directory)).filter((name) => name !== 'trivet.cjs').sort();
 }
 
 /**

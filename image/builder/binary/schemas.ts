@@ -5,13 +5,11 @@
 import { copyFile, readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { Component } from '../../../runtime/machine/licenses/notices.ts';
-import type { Cache } from '../../base/cache/cache.ts';
+import type { BuildContext } from '../context.ts';
 import { copyrightFile, findGenerated, stampFile } from '../generate/generate.ts';
 import { inputs } from '../generate/inputs.ts';
 
-export interface SchemaOptions {
-  readonly checkout: string;
-  readonly cache: Cache;
+export interface SchemaOptions extends Pick<BuildContext, 'checkout' | 'cache'> {
   readonly bundleDirectory: string;
   /** The files that the bundles were made from, as absolute paths. */
   readonly bundledFiles: readonly string[];

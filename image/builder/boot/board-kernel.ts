@@ -2,9 +2,9 @@
 import { existsSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
+import type { BuildContext } from '../context.ts';
 import type { ImagePlan } from '../plan/plan.ts';
 import { type KernelModules, moduleDirectory } from '../root/modules.ts';
-import type { Tools } from '../tools/tools.ts';
 import { applyOverlays } from './apply-overlays.ts';
 
 export interface BoardKernel {
@@ -14,14 +14,13 @@ export interface BoardKernel {
   readonly overlaidTrees?: string;
 }
 
-export async function provideBoardKernel(options: {
+interface BoardOptions extends Pick<BuildContext, 'packageTree' | 'tools' | 'warn'> {
   readonly plan: Pick<ImagePlan, 'overlays' | 'target'>;
-  readonly packageTree: string;
   readonly modules: Pick<KernelModules, 'tree' | 'kernelVersion'>;
-  readonly tools: Tools;
   readonly output: string;
-  readonly warn: (text: string) => void;
-}): Promise<BoardKernel> {
+}
+
+export async function provideBoardKernel(options: BoardOptions): Promise<BoardKernel> {
   const { plan, packageTree, modules, tools, output } = options;
   const kernel = { packageTree, kernelVersion: modules.kernelVersion };
   if (plan.overlays.length === 0) return kernel;

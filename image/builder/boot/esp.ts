@@ -2,13 +2,12 @@
 import { truncate, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { BuildError } from '../../base/build-error.ts';
+import type { BuildContext } from '../context.ts';
 import type { BootChain } from '../targets.ts';
 import { runTool, type Tools } from '../tools/tools.ts';
-import type { BootFile } from './boot-file.ts';
 import { volumeLabelOf } from './volume-label.ts';
 
-export interface EspOptions {
-  readonly tools: Tools;
+export interface EspOptions extends Pick<BuildContext, 'tools' | 'workDirectory'> {
   /** Default: systemd-boot. */
   readonly bootChain?: BootChain;
   readonly sizeBytes: number;
@@ -16,7 +15,6 @@ export interface EspOptions {
   readonly uki: Uint8Array;
   /** The files that start the kernel image, from `uefi.ts` or `raspberry-pi.ts`. */
   readonly files: readonly BootFile[];
-  readonly workDirectory: string;
   readonly output: string;
 }
 
@@ -97,3 +95,9 @@ function directoriesOf(files: readonly BootFile[], folders: readonly string[]): 
 function mebibytes(bytes: number): number {
   return Math.ceil(bytes / (1024 * 1024));
 }
+
+/** A file of the boot partition. */
+export type BootFile = { readonly target: string } & (
+  | { readonly source: string }
+  | { readonly content: string | Uint8Array }
+);

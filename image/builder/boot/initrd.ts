@@ -11,10 +11,10 @@ import { maxTries } from '../../../runtime/machine/updates/boot-state.ts';
 import { allFormats } from '../../../runtime/machine/updates/data-formats.ts';
 import { otherSlot } from '../../../runtime/machine/updates/device.ts';
 import { encodeSelection } from '../../../runtime/machine/updates/pi-firmware/slot-selection.ts';
-import type { Architecture } from '../../base/architecture.ts';
-import { type Cache, cached, cacheKey } from '../../base/cache/cache.ts';
+import { cached, cacheKey } from '../../base/cache/cache.ts';
 import { temporaryDirectory } from '../../base/cache/temporary.ts';
 import { type CpioEntry, encodeCpio } from '../../base/formats/cpio/cpio.ts';
+import type { BuildContext } from '../context.ts';
 import { addLibraries } from '../root/libraries.ts';
 import type { KernelModules } from '../root/modules.ts';
 import { placeCopy, placeLink, placeText } from '../root/place.ts';
@@ -54,15 +54,10 @@ const driverApplets = ['grep', 'insmod', 'modprobe'];
 const encryptedApplets = ['chroot'];
 const directories = ['data', 'dev', 'etc', 'proc', 'run', 'sys', 'sysroot', 'usr'];
 
-export interface InitrdOptions {
-  readonly cache: Cache;
-  readonly architecture: Architecture;
-  readonly packageTree: string;
+export interface InitrdOptions
+  extends Pick<BuildContext, 'cache' | 'architecture' | 'packageTree' | 'sourceDateEpoch' | 'encryptsData'> {
   readonly modules: KernelModules;
   readonly drivers: InitrdDrivers;
-  readonly sourceDateEpoch: number;
-  /** Whether to include the script that opens an encrypted data partition. */
-  readonly encryptsData: boolean;
   /** Another first program, with the busybox commands and the further programs that it runs. */
   readonly init?: {
     readonly script: URL;

@@ -12,7 +12,7 @@ import { decodeDeviceTree, encodeDeviceTree } from '../../base/formats/device-tr
 import { overlayBetween } from '../../base/formats/device-tree/overlay.ts';
 import type { UpdateSource } from '../updates/write-update.ts';
 import { type BoardKernel, treesDirectory } from './board-kernel.ts';
-import type { BootFile } from './boot-file.ts';
+import type { BootFile } from './esp.ts';
 
 const firmwareConfiguration = `${encodeSelection({ good: 'a', trial: null })}kernel=kernel.img
 initramfs initrd.img followkernel

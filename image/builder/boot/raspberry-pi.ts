@@ -12,7 +12,7 @@ import { BuildError } from '../../base/build-error.ts';
 import { encodeScript } from '../../base/formats/uimage/uimage.ts';
 import type { Signer } from '../signing/signer.ts';
 import { type BoardKernel, treesDirectory } from './board-kernel.ts';
-import type { BootFile } from './boot-file.ts';
+import type { BootFile } from './esp.ts';
 import { keyFiles } from './uefi.ts';
 
 const firmwareDirectory = 'usr/lib/raspi-firmware';

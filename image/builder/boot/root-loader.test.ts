@@ -24,7 +24,7 @@ t.test(
     t.same(description.copies, ['EFI/systemd/systemd-bootaa64.efi', 'EFI/BOOT/BOOTAA64.EFI']);
 
     const content = files['usr/lib/trivet/boot-loader/loader.efi'];
-    const onBootPartition = await uefiFiles(packageTree, architecture, signer);
+    const onBootPartition = await uefiFiles({ packageTree, architecture, signer });
     for (const target of description.copies)
       t.same(
         onBootPartition.find((file) => file.target === target),

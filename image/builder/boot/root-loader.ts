@@ -8,24 +8,17 @@ import {
   programName,
 } from '../../../runtime/machine/updates/boot-loader/description.ts';
 import { devicePaths } from '../../../runtime/machine/updates/device.ts';
-import type { Architecture } from '../../base/architecture.ts';
+import type { BuildContext } from '../context.ts';
 import { digestOf, readProgramSignature } from '../signing/authenticode.ts';
-import type { Signer } from '../signing/signer.ts';
+import type { LoaderContext } from './uefi.ts';
 import { bootLoaderPaths, signBootLoader } from './uefi.ts';
-
-export interface RootLoaderOptions {
-  readonly packageTree: string;
-  readonly architecture: Architecture;
-  readonly signer: Pick<Signer, 'signProgram'>;
-  readonly encryptsData: boolean;
-}
 
 /** Returns the contents of the files, by their paths in the root. */
 export async function rootLoaderFiles(
-  options: RootLoaderOptions,
+  context: LoaderContext & Pick<BuildContext, 'encryptsData'>,
 ): Promise<Readonly<Record<string, string | Uint8Array>>> {
-  const { packageTree, architecture, signer, encryptsData } = options;
-  const program = await signBootLoader(packageTree, architecture, signer);
+  const { architecture, encryptsData } = context;
+  const program = await signBootLoader(context);
   const description: LoaderDescription = {
     // Reverse the order, so that the copy that firmware starts by default is replaced last.
     copies: bootLoaderPaths(architecture).toReversed(),

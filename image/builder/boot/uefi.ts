@@ -7,10 +7,13 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { pathBehindShim } from '../../../runtime/machine/updates/boot-loader/description.ts';
 import type { Architecture } from '../../base/architecture.ts';
+import type { BuildContext } from '../context.ts';
 import { slotNames } from '../plan/plan.ts';
 import { enrolmentNames, readEnrolmentFile } from '../signing/enrolment.ts';
 import type { Signer } from '../signing/signer.ts';
-import type { BootFile } from './boot-file.ts';
+import type { BootFile } from './esp.ts';
+
+export type LoaderContext = Pick<BuildContext, 'packageTree' | 'architecture' | 'signer'>;
 
 /**
  * Boots the best entry immediately; the space key shows the menu. The kernel command line cannot be edited in
@@ -37,25 +40,15 @@ function resetEntries(): readonly BootFile[] {
   }));
 }
 
-/** @param signer signs the boot loader and provides the keys to enrol. */
-export async function uefiFiles(
-  packageTree: string,
-  architecture: Architecture,
-  signer: Pick<Signer, 'signProgram' | 'enrolment'>,
-  shim: readonly BootFile[] = [],
-): Promise<readonly BootFile[]> {
-  return [...(await loaderFiles(packageTree, architecture, signer, shim)), ...resetEntries()];
+export async function uefiFiles(context: LoaderContext, shim: readonly BootFile[] = []) {
+  return [...(await loaderFiles(context, shim)), ...resetEntries()];
 }
 
 /** The files that an image and its installer have in common. */
-export async function loaderFiles(
-  packageTree: string,
-  architecture: Architecture,
-  signer: Pick<Signer, 'signProgram' | 'enrolment'>,
-  shim: readonly BootFile[],
-): Promise<readonly BootFile[]> {
+export async function loaderFiles(context: LoaderContext, shim: readonly BootFile[]): Promise<BootFile[]> {
+  const { architecture, signer } = context;
   const hasShim = shim.length > 0;
-  const content = await signBootLoader(packageTree, architecture, signer);
+  const content = await signBootLoader(context);
   return [
     ...shim,
     ...bootLoaderPaths(architecture).map((name) => ({
@@ -75,11 +68,7 @@ export function bootLoaderPaths({ bootLoader, removableMediaPath }: Architecture
 }
 
 /** Returns the signed systemd-boot. Every call gives the same bytes. */
-export async function signBootLoader(
-  packageTree: string,
-  { bootLoader }: Architecture,
-  signer: Pick<Signer, 'signProgram'>,
-): Promise<Uint8Array> {
+export async function signBootLoader({ packageTree, architecture: { bootLoader }, signer }: LoaderContext) {
   const program = await readFile(path.join(packageTree, 'usr/lib/systemd/boot/efi', bootLoader));
   return signer.signProgram(bootLoader, program);
 }
@@ -93,4 +82,25 @@ export function keyFiles({ enrolment }: Pick<Signer, 'enrolment'>): readonly Boo
     target: `loader/keys/auto/${name}.auth`,
     content: enrolment[name],
   }));
+}
+
+export interface ShimFile {
+  readonly target: string;
+  readonly content: Uint8Array;
+}
+
+/**
+ * Returns Debian's shim under the name that firmware starts, and its key manager. Microsoft has signed shim,
+ * which starts our systemd-boot after the machine's owner has enrolled our certificate with the key manager.
+ */
+export function shimFiles({ packageTree, architecture }: LoaderContext): Promise<readonly ShimFile[]> {
+  const { removableMediaPath } = architecture;
+  const suffix = path.basename(removableMediaPath).slice('BOOT'.length).toLowerCase();
+  const targets = { shim: removableMediaPath, mm: `EFI/BOOT/mm${suffix}` };
+  return Promise.all(
+    Object.entries(targets).map(async ([name, target]) => ({
+      target,
+      content: await readFile(path.join(packageTree, `usr/lib/shim/${name}${suffix}.signed`)),
+    })),
+  );
 }

@@ -7,15 +7,13 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { messageOf } from '../../../runtime/base/message-of.ts';
-import type { Architecture } from '../../base/architecture.ts';
 import { BuildError } from '../../base/build-error.ts';
 import { addSections } from '../../base/formats/pe/pe.ts';
+import type { BuildContext } from '../context.ts';
 import { addSectionsForBios } from './bios/section.ts';
 import { loadersSection } from './loader-digests.ts';
 
-export interface UkiOptions {
-  readonly architecture: Architecture;
-  readonly packageTree: string;
+export interface UkiOptions extends Pick<BuildContext, 'architecture' | 'packageTree'> {
   readonly kernel: Uint8Array;
   readonly kernelVersion: string;
   readonly initrd: Uint8Array;

@@ -1,5 +1,6 @@
 /** The label of the boot partition's file system. It tells a Raspberry Pi 5's image from a Pi 4's. */
-import { closeSync, openSync, readSync } from 'node:fs';
+
+import { contentOfFile } from '../../../runtime/base/image-archive/content.ts';
 import type { BootChain } from '../targets.ts';
 
 /** The label's place in the boot sector of FAT32. */
@@ -11,12 +12,6 @@ export function volumeLabelOf(bootChain: BootChain | undefined): string {
 
 /** @param offsetBytes where the boot partition begins in the file. */
 export function isForPiFirmware(file: string, offsetBytes: number): boolean {
-  const label = Buffer.alloc(field.sizeBytes);
-  const descriptor = openSync(file, 'r');
-  try {
-    readSync(descriptor, label, 0, label.length, offsetBytes + field.offset);
-  } finally {
-    closeSync(descriptor);
-  }
+  const label = contentOfFile(file).read(offsetBytes + field.offset, field.sizeBytes);
   return label.toString('latin1').trimEnd() === volumeLabelOf('pi-firmware');
 }

@@ -1,9 +1,9 @@
 /** Adds the user's Node project, folders, files and settings to a base from Debian or from a registry. */
 import { createHash } from 'node:crypto';
 import path from 'node:path';
-import type { Cache } from '../../base/cache/cache.ts';
 import { contentBytes } from '../../base/file-tree/content.ts';
 import { type DirectoryNode, directoryAt, namesOf, walk } from '../../base/file-tree/file-tree.ts';
+import type { BuildContext } from '../context.ts';
 import { contentOf } from '../recipe/file-schema.ts';
 import type { RecipeImage } from '../recipe/images-schema.ts';
 import { placeFile } from './debian-image.ts';
@@ -17,11 +17,7 @@ import type { ImageContent } from './write-image.ts';
 /** The dates of the user's files lie in the 194 days after this one, in seconds since 1970. */
 const firstDate = Date.UTC(2026, 0, 1) / 1000;
 
-export interface ComposeOptions {
-  readonly cache: Cache;
-  /** The paths in the image's fields are relative to this directory. */
-  readonly recipeDirectory: string;
-}
+export type ComposeOptions = Pick<BuildContext, 'cache' | 'recipeDirectory'>;
 
 /** Changes the tree of `base` in place. Later parts replace earlier ones: project, folders, files. */
 export async function composeImage(

@@ -2,11 +2,11 @@
 import { mkdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import * as z from 'zod';
-import type { Architecture } from '../../base/architecture.ts';
-import { type Cache, cacheKey } from '../../base/cache/cache.ts';
+import { cacheKey } from '../../base/cache/cache.ts';
 import { replaceFile } from '../../base/cache/replace-file.ts';
 import { temporaryDirectory } from '../../base/cache/temporary.ts';
 import type { DirectoryNode } from '../../base/file-tree/file-tree.ts';
+import type { BuildContext } from '../context.ts';
 import { mergeLayers } from './archive-image.ts';
 import { chooseImage } from './choose-image.ts';
 import { type OciLayout, readDocument } from './oci-layout.ts';
@@ -14,12 +14,10 @@ import { openPulledImage } from './pulled-image.ts';
 import { nodeAt, readTextAt } from './read-tree.ts';
 import type { RunSettings } from './write-image.ts';
 
-export interface ImageToInspect {
+export interface ImageToInspect extends Pick<BuildContext, 'architecture' | 'cache'> {
   readonly name: string;
   /** The digest of the index or of the manifest. */
   readonly digest: string;
-  readonly architecture: Architecture;
-  readonly cache: Cache;
 }
 
 export interface InspectedImage {

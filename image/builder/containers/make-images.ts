@@ -6,10 +6,12 @@
 import { mkdir, readFile, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { nameWithDigest } from '../../../runtime/kubernetes/node/registries/reference.ts';
-import type { Architecture } from '../../base/architecture.ts';
-import { type Cache, cached, cacheKey } from '../../base/cache/cache.ts';
+import { cached, cacheKey } from '../../base/cache/cache.ts';
+import { newDirectory } from '../../base/file-tree/file-tree.ts';
 import { run } from '../../base/process/run.ts';
+import type { BuildContext } from '../context.ts';
 import { sha256OfFile } from '../disk/write-disk.ts';
+import { packageFile } from '../packages/fetch.ts';
 import type { ImagePackages } from '../packages/lock.ts';
 import { contentNamesOf, localReference, pauseName, type RecipeImage } from '../recipe/images-schema.ts';
 import type { AddedArchive } from '../root/erofs.ts';
@@ -18,29 +20,23 @@ import { mergeLayers, readArchiveImage } from './archive-image.ts';
 import { checkMadeImage } from './checks/check-made-image.ts';
 import { reportFindings } from './checks/findings.ts';
 import { composeImage } from './compose-image.ts';
-import { makeDebianImage } from './debian-image.ts';
-import { makePauseImage } from './pause-image.ts';
+import { makeDebianImage, placeFile } from './debian-image.ts';
 import { openPulledImage } from './pulled-image.ts';
 import { type ImageContent, imageFiles, writeImage } from './write-image.ts';
 
-export interface ImageTarget {
-  readonly architecture: Architecture;
-  readonly sourceDateEpoch: number;
-  readonly cache: Cache;
+export interface ImageTarget extends Pick<BuildContext, 'architecture' | 'sourceDateEpoch' | 'cache'> {
   /** Called before an image is made that the cache lacks. */
   readonly onStep?: ((text: string) => void) | undefined;
 }
 
-export interface MakeImagesOptions extends ImageTarget {
+export interface MakeImagesOptions extends ImageTarget, Pick<BuildContext, 'recipeDirectory'> {
   readonly images: readonly RecipeImage[];
   /** The packages of each image that is made from Debian packages. */
   readonly packages: readonly ImagePackages[];
-  /** Returns the path of a package's file. */
-  readonly packageFile: (item: ImagePackages['packages'][number]) => string;
+  /** Returns the path of a package's file. Default: the one in the cache. */
+  readonly packageFile?: (item: ImagePackages['packages'][number]) => string;
   /** The path of the program `pause`, for the built-in image. */
   readonly pause: string;
-  /** The directory of the recipe, to which the paths of archives are relative. */
-  readonly recipeDirectory: string;
   /** Gets the faults of images that do not stop the build. */
   readonly warn?: (text: string) => void;
 }
@@ -69,7 +65,7 @@ export async function makeImages(options: MakeImagesOptions): Promise<readonly M
     // Leave out the paths of archives and projects: their digests identify them, wherever they are.
     const pinned = { ...image, archive: null, build: undefined, uses: undefined, node: image.node?.digest };
     const inputs = [pinned, packages.map(({ sha256 }) => sha256)];
-    const files = packages.map(options.packageFile);
+    const files = packages.map(options.packageFile ?? ((item) => packageFile(options.cache, item)));
     const read = async (workDirectory: string) => ({
       ...(await readContent(image, files, { ...options, workDirectory })),
       ...(image.contentTag !== undefined && { aliases: contentNamesOf(image) }),
@@ -125,11 +121,12 @@ export async function makeImage(
 
 export const imagesDirectory = 'usr/lib/trivet/images';
 const imagePathOf = (name: string): string => path.join(imagesDirectory, name);
-const documents = [imageFiles.description, imageFiles.config, imageFiles.manifest];
+export const imageDocuments = [imageFiles.description, imageFiles.config, imageFiles.manifest];
 
 /** Writes an image's directory below `output`, as the root file system has it. */
 export async function extractImage({ name, directory }: MadeImage, output: string): Promise<void> {
-  for (const file of documents) await placeCopy(output, path.join(name, file), path.join(directory, file));
+  for (const file of imageDocuments)
+    await placeCopy(output, path.join(name, file), path.join(directory, file));
   await placeDirectory(output, path.join(name, 'rootfs'));
   const exactly = ['--numeric-owner', '--preserve-permissions', '--xattrs', '--xattrs-include=*'];
   const [layer, target] = [path.join(directory, imageFiles.layer), path.join(output, name, 'rootfs')];
@@ -139,7 +136,7 @@ export async function extractImage({ name, directory }: MadeImage, output: strin
 /** Adds the images' descriptions to the tree of the root file system. */
 export async function placeDescriptions(tree: string, images: readonly MadeImage[]): Promise<void> {
   for (const { name, directory } of images) {
-    for (const file of documents)
+    for (const file of imageDocuments)
       await placeCopy(tree, path.join(imagePathOf(name), file), path.join(directory, file));
   }
 }
@@ -152,4 +149,14 @@ export function archivesOf(images: readonly MadeImage[]): readonly AddedArchive[
       archive: path.join(directory, imageFiles.layer),
     };
   });
+}
+
+/**
+ * Makes the content of the built-in image trivet.local/pause:1. Its only program (`native/pause/`) runs as
+ * long as its pod exists, and holds the namespaces that the pod's containers share.
+ */
+async function makePauseImage(program: string): Promise<ImageContent> {
+  const root = newDirectory();
+  placeFile(root, '/pause', await readFile(program), 0o755);
+  return { root, settings: { Entrypoint: ['/pause'], WorkingDir: '/' } };
 }

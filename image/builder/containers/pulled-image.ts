@@ -1,18 +1,15 @@
 /** Finds the parts of a registry's image for one architecture, and presents them as an OCI layout. */
 import { readFile, stat } from 'node:fs/promises';
 import { contentOfFile } from '../../../runtime/base/image-archive/content.ts';
-import type { Architecture } from '../../base/architecture.ts';
 import { BuildError } from '../../base/build-error.ts';
-import type { Cache } from '../../base/cache/cache.ts';
+import type { BuildContext } from '../context.ts';
 import { blobFile } from '../registry/blob-store.ts';
 import { parseManifest } from '../registry/manifest.ts';
 import type { Repository } from '../registry/repository.ts';
 import { basicVariants, chooseImage } from './choose-image.ts';
 import type { OciLayout } from './oci-layout.ts';
 
-export interface PullTarget {
-  readonly cache: Cache;
-  readonly architecture: Architecture;
+export interface PullTarget extends Pick<BuildContext, 'cache' | 'architecture'> {
   /** Without it, all parts must be in the cache. */
   readonly repository?: Repository;
 }

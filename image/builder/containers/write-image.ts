@@ -6,9 +6,9 @@
 import { createHash } from 'node:crypto';
 import { stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import type { Architecture } from '../../base/architecture.ts';
 import type { DirectoryNode } from '../../base/file-tree/file-tree.ts';
 import { writeArchive } from '../../base/file-tree/write-archive.ts';
+import type { BuildContext } from '../context.ts';
 
 /** The field `config` of an image's configuration: how its containers run by default. */
 export interface RunSettings {
@@ -29,11 +29,9 @@ export interface ImageContent {
   readonly aliases?: readonly string[];
 }
 
-export interface ImageOptions {
+export interface ImageOptions extends Pick<BuildContext, 'architecture' | 'sourceDateEpoch'> {
   /** The complete name under which pods use the image, such as `trivet.local/web:1`. */
   readonly reference: string;
-  readonly architecture: Architecture;
-  readonly sourceDateEpoch: number;
   /** An existing directory for the files. */
   readonly output: string;
 }

@@ -5,7 +5,7 @@
  * These places must be overwritten, because programs could misinterpret old data that is left there.
  */
 
-import { createHash } from 'node:crypto';
+import { createHash, hash } from 'node:crypto';
 import { open, stat } from 'node:fs/promises';
 import { bootSectorSize } from '../../../runtime/base/formats/fat/layout.ts';
 import {
@@ -39,7 +39,7 @@ export async function writeBlockMap(
   const used = new Map<string, readonly ByteRange[]>();
   for (const [name, file] of Object.entries(contents)) used.set(name, await usedOf(file));
   const map = await digestRanges(raw, wholeBlocks([await tableAndLoader(raw), ...meaningful(layout, used)]));
-  const text = encodeBmap(map, (content) => createHash('sha256').update(content).digest('hex'));
+  const text = encodeBmap(map, (content) => hash('sha256', content));
   await writeAtomically(output, (file) => file.writeFile(text));
 }
 
@@ -55,9 +55,7 @@ async function tableAndLoader(raw: string): Promise<ByteRange> {
  */
 async function usedOf(file: string): Promise<readonly ByteRange[]> {
   await using handle = await open(file);
-  const sector = Buffer.alloc(bootSectorSize);
-  await handle.read(sector, 0, sector.length, 0);
-  const geometry = readGeometry(sector);
+  const geometry = readGeometry((await handle.read(Buffer.alloc(bootSectorSize))).buffer);
   if (geometry === null) return [{ from: 0, to: (await handle.stat()).size }];
   const table = Buffer.alloc(geometry.tableBytes);
   await handle.read(table, 0, table.length, geometry.tableOffset);
@@ -92,17 +90,17 @@ async function digestRanges(raw: string, ranges: readonly ByteRange[]): Promise<
   const buffer = Buffer.allocUnsafe(pieceSize);
   const digested = [];
   for (const { from, to } of ranges) {
-    const hash = createHash('sha256');
+    const whole = createHash('sha256');
     for (let at = from; at < to;) {
       const { bytesRead } = await handle.read(buffer, 0, Math.min(pieceSize, to - at), at);
       if (bytesRead === 0) break;
-      hash.update(buffer.subarray(0, bytesRead));
+      whole.update(buffer.subarray(0, bytesRead));
       at += bytesRead;
     }
     digested.push({
       firstBlock: from / blockSize,
       lastBlock: to / blockSize - 1,
-      sha256: hash.digest('hex'),
+      sha256: whole.digest('hex'),
     });
   }
   return { imageBytes: (await stat(raw)).size, blockSize, ranges: digested };

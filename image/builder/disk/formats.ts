@@ -11,6 +11,7 @@ import { promisify } from 'node:util';
 import { createGzip, deflate, deflateRaw } from 'node:zlib';
 import type { ExtraFormat } from '../../../runtime/base/formats/names.ts';
 import { encodeHeader, trailerBytes } from '../../../runtime/base/formats/tar/tar.ts';
+import { zeros } from '../../base/file-tree/content.ts';
 import * as qcow2 from '../../base/formats/qcow2/qcow2.ts';
 import { encodeFooter, vhdSize } from '../../base/formats/vhd/vhd.ts';
 import * as vhdx from '../../base/formats/vhdx/vhdx.ts';
@@ -166,11 +167,6 @@ async function writeGzip(file: FileHandle, content: AsyncIterable<Uint8Array>): 
   });
 }
 
-function* zeros(count: number): Generator<Uint8Array> {
-  const some = Buffer.alloc(2 ** 20);
-  for (let left = count; left > 0; left -= some.length) yield some.subarray(0, Math.min(left, some.length));
-}
-
 interface Unit {
   readonly index: number;
   readonly content: Uint8Array;
@@ -188,17 +184,13 @@ async function* compressedUnits(
   for await (const { at, piece } of disk.pieces()) {
     const units: Promise<Unit>[] = [];
     for (let from = 0; from < piece.length; from += unitSize) {
-      const content = wholeUnit(piece.subarray(from, from + unitSize));
+      const part = piece.subarray(from, from + unitSize);
+      // Zeros fill the unit at the end of the image.
+      const content = part.length === unitSize ? part : Buffer.concat([part], unitSize);
       if (isZero(content)) continue;
       const index = (at + from) / unitSize;
       units.push(compress(content).then((compressed) => ({ index, content, compressed })));
     }
     yield* await Promise.all(units);
   }
-}
-
-/** Extends a unit at the end of the image to `unitSize`, with zeros. */
-function wholeUnit(content: Buffer): Buffer {
-  if (content.length === unitSize) return content;
-  return Buffer.concat([content, Buffer.alloc(unitSize - content.length)]);
 }

@@ -68,3 +68,21 @@ export async function sha256OfFile(file: string): Promise<string> {
   for await (const { piece } of pieces(file)) hash.update(piece);
   return hash.digest('hex');
 }
+
+/**
+ * Copies a part of a disk image into a file, with holes for blocks of zeros.
+ * @throws Error if the image is shorter than the range.
+ */
+export async function copyRange(input: string, from: number, size: number, output: string): Promise<void> {
+  await using source = await open(input);
+  await using target = await open(output, 'w');
+  await target.truncate(size);
+  const buffer = Buffer.allocUnsafe(pieceSize);
+  for (let at = 0; at < size;) {
+    const { bytesRead } = await source.read(buffer, 0, Math.min(pieceSize, size - at), from + at);
+    if (bytesRead === 0) throw new Error(`the image ends at byte ${from + at}, within a partition`);
+    const piece = buffer.subarray(0, bytesRead);
+    if (!isZero(piece)) await target.write(piece, 0, piece.length, at);
+    at += bytesRead;
+  }
+}

@@ -3,12 +3,13 @@ import { readFile, stat, writeFile } from 'node:fs/promises';
 import { neededEspBytes } from '../boot/esp.ts';
 import { buildInitrd } from '../boot/initrd.ts';
 import type { InitrdDrivers } from '../boot/initrd-modules.ts';
+import type { BuildContext } from '../context.ts';
 import { contentOf } from '../recipe/file-schema.ts';
 import { filesOf, kernelFileOf } from '../root/modules.ts';
 import { Additions } from './additions.ts';
 import { findFirmware } from './firmware.ts';
 import { microcodeArchive } from './microcode.ts';
-import type { DriverOptions, Drivers } from './root-drivers.ts';
+import type { Drivers } from './root-drivers.ts';
 
 /** The default boot partition has no room for the microcode of Xeons, and that is not worth a warning. */
 const minEspBytesForXeons = 128 * 2 ** 20;
@@ -17,12 +18,12 @@ const marginBytes = 2 ** 20;
 
 /** Writes the content of the kernel image's `.initrd` to `output`, and returns the drivers in it. */
 export async function writeInitrd(
-  { plan, inputs, cache, warn }: DriverOptions,
+  context: BuildContext,
   { choice, modules }: Drivers,
   output: string,
 ): Promise<InitrdDrivers> {
-  const { architecture, sourceDateEpoch, espBytes } = plan;
-  const { packageTree, extraTree } = inputs;
+  const { plan, sourceDateEpoch, packageTree, extraTree, warn } = context;
+  const { espBytes } = plan;
   const { ofClass, ofRecipe } = choice.bootDrivers;
   // A lock file can have the packages although the recipe wants no firmware.
   const hasFirmware = plan.firmwarePackages.length > 0;
@@ -56,16 +57,7 @@ export async function writeInitrd(
       const trees = [extraTree ?? [], hasFirmware ? packageTree : []].flat();
       const firmware = await findFirmware(filesOf(modules, matched), trees);
       const drivers = { stages: choice.stages, matched, firmware, settings };
-      const encryptsData = plan.dataEncryption !== undefined;
-      const file = await buildInitrd({
-        cache,
-        architecture,
-        packageTree,
-        modules,
-        sourceDateEpoch,
-        encryptsData,
-        drivers,
-      });
+      const file = await buildInitrd({ ...context, modules, drivers });
       const microcode = kept.includes('microcode')
         ? [kept.includes('microcode of Xeons') ? whole : usual]
         : [];

@@ -2,7 +2,7 @@
  * Makes the uncompressed archive at the front of the initrd, from which Linux updates the processor's
  * microcode with any boot loader (the kernel's Documentation/arch/x86/microcode.rst).
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -23,7 +23,7 @@ export async function microcodeArchive(
     .flatMap(splitUpdates)
     .filter(({ length }) => options.withXeons || length <= maxUsualUpdateBytes);
   // Debian repeats an update in the file of each processor that it is for.
-  const distinct = new Map(intel.map((one) => [createHash('sha256').update(one).digest('hex'), one]));
+  const distinct = new Map(intel.map((one) => [hash('sha256', one), one]));
   const vendors = {
     AuthenticAMD: Buffer.concat(await readFolder(packageTree, 'amd-ucode', /\.bin$/)),
     GenuineIntel: Buffer.concat([...distinct.values()]),

@@ -1,26 +1,16 @@
 /** Provides the modules and the firmware of the root file system, as far as the slot has room for them. */
 import { existsSync, statSync } from 'node:fs';
 import path from 'node:path';
-import type { Cache } from '../../base/cache/cache.ts';
+import type { BuildContext } from '../context.ts';
 import { fitsSlot } from '../disk/partitions.ts';
-import type { Inputs } from '../packages/inputs.ts';
-import type { ImagePlan } from '../plan/plan.ts';
 import type { BaseOptions } from '../root/base.ts';
+import { moduleName } from '../root/module-index.ts';
 import { readModuleList } from '../root/module-list.ts';
 import { filesOf, type KernelModules, readModuleIndex, selectModules } from '../root/modules.ts';
-import type { Tools } from '../tools/tools.ts';
 import { Additions } from './additions.ts';
 import { chooseDrivers, type DriverChoice } from './choose-drivers.ts';
 import { type DriverClass, driverClassNames } from './classes.ts';
 import { findFirmware } from './firmware.ts';
-
-export interface DriverOptions {
-  readonly plan: ImagePlan;
-  readonly inputs: Pick<Inputs, 'packageTree' | 'extraTree'>;
-  readonly cache: Cache;
-  readonly tools: Tools;
-  readonly warn: (text: string) => void;
-}
 
 export type RootDrivers = Pick<BaseOptions, 'modules' | 'firmware' | 'loadedAtBoot'>;
 
@@ -36,9 +26,8 @@ export interface Drivers {
 
 type Part = DriverClass | 'firmware';
 
-export async function provideDrivers(options: DriverOptions): Promise<Drivers> {
-  const { plan, cache, tools } = options;
-  const { packageTree, extraTree } = options.inputs;
+export async function provideDrivers(context: BuildContext): Promise<Drivers> {
+  const { plan, cache, tools, packageTree, extraTree } = context;
   const index = await readModuleIndex(cache, tools, packageTree);
   const choice = chooseDrivers(
     plan,
@@ -69,14 +58,7 @@ export async function provideDrivers(options: DriverOptions): Promise<Drivers> {
     const present = new Set(filesOf(modules, namesOf(kept)));
     const absent = filesOf(modules, namesOf(driverClassNames)).filter((file) => !present.has(file));
     // The kernel lists a loaded module with underscores.
-    return absent
-      .map((file) =>
-        path
-          .basename(file)
-          .replace(/\.ko.*$/, '')
-          .replaceAll('-', '_'),
-      )
-      .sort();
+    return absent.map(moduleName).sort();
   };
 
   const withFirmware = await bytesOf(['firmware']);
@@ -85,7 +67,7 @@ export async function provideDrivers(options: DriverOptions): Promise<Drivers> {
     sizes.push({ name, maxBytes: (await bytesOf([name, 'firmware'])) - withFirmware });
   sizes.push({ name: 'firmware', maxBytes: withFirmware - (await bytesOf([])) });
   const additions = new Additions(sizes, (leftOut) =>
-    options.warn(
+    context.warn(
       `the slot is too small for all drivers, so these are left out: ${leftOut.join(', ')}. Machines that use them refuse the update: make room, or name their modules in kernel.modules and their firmware in packages (docs/hardware.md)`,
     ),
   );

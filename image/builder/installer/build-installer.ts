@@ -17,16 +17,17 @@ import { writeFat } from '../boot/esp.ts';
 import { buildInitrd } from '../boot/initrd.ts';
 import { loaderFiles } from '../boot/uefi.ts';
 import { buildUki } from '../boot/uki.ts';
+import type { BuildContext } from '../context.ts';
 import { minDataBytes } from '../disk/data-partition.ts';
 import type { DiskLayout } from '../disk/partitions.ts';
-import type { ImageParts, PartsOptions } from '../make-parts.ts';
+import type { ImageParts } from '../make-parts.ts';
 import { derivedUuid } from '../plan/plan.ts';
 import { verityBlockSize } from '../root/erofs.ts';
 import { placeCopy, placeText } from '../root/place.ts';
 import { writeIso } from './iso.ts';
 import { installerNeeds } from './needs.ts';
 
-export interface InstallerOptions extends Omit<PartsOptions, 'recipeDirectory'> {
+export interface InstallerOptions extends BuildContext {
   readonly disk: SystemDiskRule;
   readonly parts: ImageParts;
   readonly layout: DiskLayout;
@@ -38,16 +39,14 @@ const kernelImage = 'EFI/Linux/trivet-installer.efi';
 const applets = ['sh', 'cat', 'cmp', 'dd', 'losetup', 'mkdir', 'mount', 'reboot', 'sleep', 'umount'];
 
 export async function buildInstaller(options: InstallerOptions): Promise<void> {
-  const { plan, inputs, signer, workDirectory, output } = options;
-  const { architecture, sourceDateEpoch } = plan;
-  const tools = { tree: inputs.toolTree, sourceDateEpoch };
+  const { tools, signer, workDirectory, output } = options;
   const [tree, bootImage] = [path.join(workDirectory, 'medium'), path.join(workDirectory, 'medium.fat')];
   const manifest = JSON.stringify(await placePartitions(options, tree));
   await placeText(tree, 'installer.json', manifest);
   const uki = signer.signProgram('the installer', await buildKernelImage(options, manifest));
   const { shim } = options.parts;
   const files = [
-    ...(await loaderFiles(inputs.packageTree, architecture, signer, shim)),
+    ...(await loaderFiles(options, shim)),
     {
       target: 'loader/entries/reinstall.conf',
       content: `title Erase this machine's Trivet and install again\nsort-key zz\nefi /${kernelImage}\n`,
@@ -58,12 +57,7 @@ export async function buildInstaller(options: InstallerOptions): Promise<void> {
   const sizeBytes =
     (Math.ceil(shim.reduce((sum, { content }) => sum + content.length, uki.length) / mebibyte) + 1) *
     mebibyte;
-  await writeFat({ tools, files, sizeBytes, workDirectory, output: bootImage }, [
-    '-F',
-    '16',
-    '-n',
-    'INSTALLER',
-  ]);
+  await writeFat({ ...options, files, sizeBytes, output: bootImage }, ['-F', '16', '-n', 'INSTALLER']);
   await writeIso({ tools, tree, bootImage, output });
 }
 
@@ -90,20 +84,13 @@ async function placePartitions(
   };
 }
 
-async function buildKernelImage(
-  { plan, parts, inputs, cache }: InstallerOptions,
-  manifest: string,
-): Promise<Uint8Array> {
-  const { architecture, sourceDateEpoch } = plan;
+async function buildKernelImage(options: InstallerOptions, manifest: string): Promise<Uint8Array> {
+  const { plan, parts, sourceDateEpoch } = options;
   const { modules, root } = parts;
-  const { packageTree } = inputs;
   const { stages } = parts.initrdDrivers;
   const programs = await buildInitrd({
-    cache,
-    architecture,
-    packageTree,
+    ...options,
     modules,
-    sourceDateEpoch,
     encryptsData: false,
     drivers: {
       ...parts.initrdDrivers,
@@ -127,8 +114,7 @@ async function buildKernelImage(
   // The kernel unpacks both archives. The programs have their own, so that the cache can keep it.
   const facts = encodeCpio([{ kind: 'directory', name: 'etc' }, ...entries], sourceDateEpoch);
   return buildUki({
-    architecture,
-    packageTree,
+    ...options,
     kernelVersion: modules.kernelVersion,
     commandLine: plan.commandLine,
     osRelease: plan.osRelease.replace('PRETTY_NAME="', '$&Install '),

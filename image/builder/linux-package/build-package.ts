@@ -7,35 +7,23 @@ import { appendFile, mkdir, rm, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { encodeTrailer } from '../../../runtime/machine/updates/package-file.ts';
-import { version as builderVersion } from '../../base/checkout.ts';
 import { type Executable, placeBinary } from '../binary/binary.ts';
 import { makeAddonImages } from '../containers/addon-images.ts';
-import { type MadeImage, makeImages } from '../containers/make-images.ts';
-import { listNodePackages } from '../containers/node/list-packages.ts';
+import { makeImages } from '../containers/make-images.ts';
+import type { BuildContext } from '../context.ts';
 import { sumsName } from '../disk/sums.ts';
 import { sha256OfFile } from '../disk/write-disk.ts';
 import { buildNative } from '../native/build.ts';
-import { packageFile } from '../packages/fetch.ts';
-import { releaseNumber } from '../packages/mirrors/release.ts';
 import { describeImage } from '../plan/image-description.ts';
 import type { BuildReport } from '../report.ts';
 import { readPackageFacts } from '../sbom/package-facts.ts';
-import { billNames, writeBills } from '../sbom/write.ts';
+import { billNames } from '../sbom/write.ts';
 import { signSums } from '../signing/sign-sums.ts';
 import { describeRoot, fileSlotSources } from '../updates/file-slot.ts';
 import { writeUpdateWithCopies } from '../updates/write-copies.ts';
-import {
-  describeBuild,
-  imageRecords,
-  type PublishOptions,
-  readImageFacts,
-  requireNoKeysInRoot,
-  writeSources,
-} from '../write-output.ts';
+import { describeBuild, requireNoKeysInRoot, writeBillsOf, writeSources } from '../write-output.ts';
 import { writeRootArchive } from './root-archive.ts';
 import { writeDeb, writeRpm } from './wrappers.ts';
-
-type PackageOptions = Omit<PublishOptions, 'parts' | 'formats'>;
 
 const kinds = { run: 'package', deb: 'for apt', rpm: 'for dnf and zypper', update: 'update file' } as const;
 type Kind = keyof typeof kinds;
@@ -50,10 +38,10 @@ export interface PackageReport
 }
 
 export async function buildPackage(
-  options: PackageOptions,
+  options: BuildContext,
   compiling: Promise<Executable>,
 ): Promise<PackageReport> {
-  const { plan, signer, inputs, progress, workDirectory, outputDirectory } = options;
+  const { plan, signer, cache, lock, packageTree, progress, workDirectory, outputDirectory } = options;
   const { fileName } = plan;
   const named = {
     run: `${fileName}.run`,
@@ -71,7 +59,7 @@ export async function buildPackage(
   const tree = path.join(workDirectory, 'tree');
   const rootHash = await progress.stage('archive', async () => {
     const description = describeImage(plan, signer);
-    await writeRootArchive({ plan, inputs, executable: binary.file, images, description, tree }, root);
+    await writeRootArchive({ ...options, executable: binary.file, images, description, tree }, root);
     return await describeRoot(workDirectory, plan.osRelease);
   });
   await requireNoKeysInRoot(options, tree);
@@ -91,19 +79,13 @@ export async function buildPackage(
   });
   await progress.stage('package', async () => {
     await joinPackage(binary.file, inner, signer.publicKeyPem, at(named.run));
-    const { recipe } = options.parsed;
-    const wrapped = {
-      ...options,
-      tools: { tree: inputs.toolTree, sourceDateEpoch: plan.sourceDateEpoch },
-      name: recipe.name,
-      version,
-      architecture,
-      hasCluster: recipe.cluster !== undefined,
-      packageFile: at(named.run),
-    };
+    const wrapped = { ...options, packageFile: at(named.run) };
     await Promise.all([writeDeb(wrapped, at(named.deb)), writeRpm(wrapped, at(named.rpm))]);
   });
-  await progress.stage('bills', () => writePackageBills(options, binary, images, at(named.run)));
+  await progress.stage('bills', async () => {
+    const packages = await readPackageFacts(cache, lock.base, packageTree);
+    await writeBillsOf(options, { binary, images }, { sha256: await sha256OfFile(at(named.run)), packages });
+  });
   await writeSources(options, named, { node: binary.nodeVersion, kernel: 'none' });
   await signSums(outputDirectory, Object.values(named), {}, signer);
 
@@ -126,20 +108,11 @@ export async function buildPackage(
   return report;
 }
 
-async function makeAllImages({ plan, inputs, cache, progress, recipeFile }: PackageOptions) {
-  const { architecture, sourceDateEpoch } = plan;
-  const target = { cache, architecture, sourceDateEpoch };
-  const { pause } = await buildNative({ cache, architecture, toolchain: inputs.toolchain });
-  const own = await makeImages({
-    ...target,
-    images: plan.images,
-    packages: inputs.lock.images,
-    packageFile: (item) => packageFile(cache, item),
-    pause,
-    recipeDirectory: path.dirname(recipeFile),
-    warn: (text) => progress.warn(text),
-  });
-  return [...own, ...(await makeAddonImages(target, inputs.lock.images))];
+async function makeAllImages(context: BuildContext) {
+  const { plan, lock } = context;
+  const { pause } = await buildNative(context);
+  const own = await makeImages({ ...context, images: plan.images, packages: lock.images, pause });
+  return [...own, ...(await makeAddonImages(context, lock.images))];
 }
 
 async function joinPackage(executable: string, update: string, publicKey: string, output: string) {
@@ -147,28 +120,6 @@ async function joinPackage(executable: string, update: string, publicKey: string
   const updateOffset = (await stat(output)).size;
   await pipeline(createReadStream(update), createWriteStream(output, { flags: 'a' }));
   await appendFile(output, encodeTrailer({ updateOffset, publicKey }));
-}
-
-async function writePackageBills(
-  options: PackageOptions,
-  { notices }: Executable,
-  images: readonly MadeImage[],
-  file: string,
-): Promise<void> {
-  const { plan, cache, inputs } = options;
-  const ofEngine = await readPackageFacts(cache, inputs.lock.base, inputs.packageTree);
-  const input = {
-    image: plan,
-    sha256: await sha256OfFile(file),
-    release: releaseNumber,
-    packages: [...ofEngine, ...(await readImageFacts(options, images))],
-    integrities: inputs.lock.npm,
-    nodePackages: await listNodePackages(plan.images, cache, path.dirname(options.recipeFile)),
-    builderVersion,
-    notices: notices.components,
-    sourceDateEpoch: plan.sourceDateEpoch,
-  };
-  await writeBills(options.outputDirectory, input, await imageRecords(images));
 }
 
 /** Its last line is the package's path. */

@@ -7,15 +7,13 @@ import { readDirectory } from '../../base/file-tree/read-directory.ts';
 import { writeArchive } from '../../base/file-tree/write-archive.ts';
 import { placeEngine } from '../binary/engine/engine-archive.ts';
 import type { MadeImage } from '../containers/make-images.ts';
+import { imageDocuments } from '../containers/make-images.ts';
 import { imageFiles } from '../containers/write-image.ts';
-import type { Inputs } from '../packages/inputs.ts';
-import type { ImagePlan } from '../plan/plan.ts';
+import type { BuildContext } from '../context.ts';
 import { addCopyrights } from '../root/copyrights.ts';
 import { placeCopy, placeDirectory, placeLink, placeText } from '../root/place.ts';
 
-export interface RootOptions {
-  readonly plan: ImagePlan;
-  readonly inputs: Inputs;
+export interface RootOptions extends Pick<BuildContext, 'plan' | 'lock' | 'packageTree'> {
   readonly executable: string;
   readonly images: readonly MadeImage[];
   /** The content of `image.json`. */
@@ -25,13 +23,11 @@ export interface RootOptions {
 }
 
 export async function writeRootArchive(options: RootOptions, output: string): Promise<void> {
-  const { plan, inputs, tree } = options;
+  const { plan, lock, packageTree, tree } = options;
   await placeDirectory(tree, versionNames.engine);
   const engine = path.join(tree, versionNames.engine);
-  await placeEngine(engine, inputs.packageTree, plan.architecture, ['usr/bin/tar']);
-  await addCopyrights(engine, [
-    { tree: inputs.packageTree, packages: inputs.lock.base.map(({ name }) => name) },
-  ]);
+  await placeEngine(engine, packageTree, plan.architecture, ['usr/bin/tar']);
+  await addCopyrights(engine, [{ tree: packageTree, packages: lock.base.map(({ name }) => name) }]);
   await placeCopy(tree, versionNames.program, options.executable);
   await placeText(tree, versionNames.facts, options.description, 0o600);
   await placeText(tree, versionNames.configuration, plan.configuration, 0o600);
@@ -45,7 +41,7 @@ export async function writeRootArchive(options: RootOptions, output: string): Pr
 async function placeImage(tree: string, { name, directory, description }: MadeImage): Promise<void> {
   const layer = (JSON.parse(description) as { diffId: string }).diffId.replace('sha256:', '');
   const folder = path.join(versionNames.images, name);
-  for (const file of [imageFiles.description, imageFiles.config, imageFiles.manifest])
+  for (const file of imageDocuments)
     await placeCopy(tree, path.join(folder, file), path.join(directory, file));
   await placeLink(tree, path.join(folder, 'rootfs'), rootfsLink(layer));
   await placeCopy(

@@ -2,21 +2,12 @@
 import { copyFile } from 'node:fs/promises';
 import path from 'node:path';
 import { installPaths } from '../../../runtime/machine/install/paths.ts';
-import type { Architecture } from '../../base/architecture.ts';
+import type { BuildContext } from '../context.ts';
 import { placeCopy, placeDirectory, placeText } from '../root/place.ts';
-import { runTool, type Tools } from '../tools/tools.ts';
+import { runTool } from '../tools/tools.ts';
 
-export interface WrapperOptions {
-  readonly tools: Tools;
-  /** The recipe's. */
-  readonly name: string;
-  readonly version: string;
-  readonly architecture: Architecture;
-  /** Whether the recipe names a cluster, so that the installation needs no options. */
-  readonly hasCluster: boolean;
+export interface WrapperOptions extends BuildContext {
   readonly packageFile: string;
-  readonly isQuick: boolean;
-  readonly workDirectory: string;
 }
 
 /** Only root may read it, because a recipe can have secrets. */
@@ -33,7 +24,9 @@ exec ${program} "$@"
 
 const beforeRemoval = `[ ! -e ${installPaths.record} ] || /usr/sbin/trivet uninstall --keep-data --yes\n`;
 
-function afterUnpacking({ hasCluster }: WrapperOptions): string {
+function afterUnpacking({ parsed }: WrapperOptions): string {
+  // If the recipe names a cluster, the installation needs no options.
+  const hasCluster = parsed.recipe.cluster !== undefined;
   const isConfigured = hasCluster
     ? ''
     : ` && { [ -e ${installPaths.config} ] || [ -e ${installPaths.keptConfig} ]; }`;
@@ -50,7 +43,7 @@ export async function writeDeb(options: WrapperOptions, output: string): Promise
   const tree = await placeFiles(options, 'deb');
   const control = [
     `Package: ${nameOf(options)}`,
-    `Version: ${packageVersionOf(options.version, 'deb')}`,
+    `Version: ${packageVersionOf(options.plan.version, 'deb')}`,
     `Architecture: ${options.architecture.debian}`,
     'Maintainer: Trivet',
     'Section: admin',
@@ -72,7 +65,7 @@ export async function writeRpm(options: WrapperOptions, output: string): Promise
   const top = path.join(options.workDirectory, 'rpm');
   const tree = await placeFiles(options, 'rpm/files');
   const spec = `Name: ${nameOf(options)}
-Version: ${packageVersionOf(options.version, 'rpm')}
+Version: ${packageVersionOf(options.plan.version, 'rpm')}
 Release: 1
 Summary: ${summary}
 License: Apache-2.0
@@ -130,8 +123,8 @@ async function placeFiles({ packageFile, workDirectory }: WrapperOptions, name: 
   return tree;
 }
 
-function nameOf({ name }: WrapperOptions): string {
-  return `trivet-${name.replaceAll('_', '-')}`;
+function nameOf({ parsed }: WrapperOptions): string {
+  return `trivet-${parsed.recipe.name.replaceAll('_', '-')}`;
 }
 
 /**

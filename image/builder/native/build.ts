@@ -1,14 +1,12 @@
 /** Compiles the small C programs of a node: `native`, which has several jobs, and `pause`. */
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
-import type { Architecture } from '../../base/architecture.ts';
-import { type Cache, cached, cacheKey } from '../../base/cache/cache.ts';
+import { cached, cacheKey } from '../../base/cache/cache.ts';
 import { run } from '../../base/process/run.ts';
 import { findToolchain, type Toolchain } from '../binary/static/toolchain.ts';
+import type { BuildContext } from '../context.ts';
 
-export interface NativeOptions {
-  readonly cache: Cache;
-  readonly architecture: Architecture;
+export interface NativeOptions extends Pick<BuildContext, 'cache' | 'architecture'> {
   /** Default: that of the user's cache. */
   readonly toolchain?: Toolchain | undefined;
 }

@@ -5,7 +5,7 @@ import { digestOf } from '../containers/write-image.ts';
 import { storeBlob } from '../registry/blob-store.ts';
 import { importInputs } from './export.ts';
 import { packageFile } from './fetch.ts';
-import type { InputLock } from './inputs.ts';
+import type { InputLock } from './lock.ts';
 import { mockPackage } from './testing/mock-mirror.ts';
 
 t.test('importInputs copies the packages, charts and layers of a lock file, and checks each', async (t) => {

@@ -3,12 +3,12 @@
  * where files are named by digests, so several builds can share one folder.
  */
 import { existsSync } from 'node:fs';
-import { copyFile, mkdir, readFile, rename, rm, stat } from 'node:fs/promises';
+import { copyFile, mkdir, readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { architectureOf, isArchitectureName } from '../../base/architecture.ts';
 import { BuildError } from '../../base/build-error.ts';
 import type { Cache } from '../../base/cache/cache.ts';
-import { unfinishedPath } from '../../base/cache/owner.ts';
+import { replaceWith } from '../../base/cache/replace-file.ts';
 import { checkout } from '../../base/checkout.ts';
 import { listLockedPackages } from '../binary/locked-checkout.ts';
 import { sha256OfFile } from '../disk/write-disk.ts';
@@ -22,7 +22,8 @@ import {
   type NpmPackage,
   npmFile,
 } from './fetch-npm-package.ts';
-import { devicePackages, type InputLock } from './inputs.ts';
+import { devicePackages } from './inputs.ts';
+import type { InputLock } from './lock.ts';
 import type { Package } from './package.ts';
 
 interface Input {
@@ -65,19 +66,15 @@ export async function importInputs(lock: InputLock, cache: Cache, directory: str
 }
 
 async function copyInput({ name, fileIn, isIntact }: Input, from: Cache, to: Cache): Promise<void> {
-  const unfinished = unfinishedPath(fileIn(to));
-  await mkdir(path.dirname(unfinished), { recursive: true });
-  try {
+  await mkdir(path.dirname(fileIn(to)), { recursive: true });
+  await replaceWith(fileIn(to), async (unfinished) => {
     await copyFile(fileIn(from), unfinished);
     if (!(await isIntact(unfinished)))
       throw new BuildError(
         'damaged-input',
         `${fileIn(from)} (${name}) differs from the lock file: restore it, or delete it so that it is fetched again.`,
       );
-    await rename(unfinished, fileIn(to));
-  } finally {
-    await rm(unfinished, { force: true });
-  }
+  });
 }
 
 async function* listInputs(lock: InputLock, source: Cache): AsyncGenerator<Input> {

@@ -5,7 +5,6 @@
 
 import { type Architecture, architectureNames, architectureOf } from '../../base/architecture.ts';
 import { BuildError } from '../../base/build-error.ts';
-import type { Cache } from '../../base/cache/cache.ts';
 import { checkout } from '../../base/checkout.ts';
 import { SideJobs } from '../../base/process/side-jobs.ts';
 import {
@@ -16,6 +15,7 @@ import {
   type Toolchain,
 } from '../binary/static/toolchain.ts';
 import { resolveAddonPackages } from '../containers/addon-images.ts';
+import type { BuildContext } from '../context.ts';
 import { installerNeeds } from '../installer/needs.ts';
 import { overlayTools } from '../plan/board-parts.ts';
 import type { ImagePlan } from '../plan/plan.ts';
@@ -27,6 +27,7 @@ import { openApt, updateLists } from './apt.ts';
 import { barePackages, loaderPackages } from './base-packages.ts';
 import { fetchPackages } from './fetch.ts';
 import { noSecurityWarning } from './lists.ts';
+import type { InputLock } from './lock.ts';
 import {
   checkLockAgainst,
   type ImagePackages,
@@ -41,32 +42,14 @@ import { resolvePackages } from './resolve.ts';
 import { resolveFirmware } from './resolve-firmware.ts';
 import { unpackPackages } from './unpack.ts';
 
-export interface InputOptions {
-  readonly plan: ImagePlan;
-  readonly cache: Cache;
+export interface InputOptions extends Pick<BuildContext, 'plan' | 'cache' | 'offline' | 'warn'> {
   /** Use exactly the packages in this file instead of resolving them. */
   readonly lockFile: string | null;
-  readonly offline: boolean;
-  readonly warn: (text: string) => void;
   /** Called before the other packages are ready, because compiling is the longest step of a first build. */
   readonly onToolchain?: (toolchain: Toolchain) => void;
 }
 
-/** The lock file's content, except for the versions that become known later in the build. */
-export type InputLock = Omit<Lock, 'node' | 'kernel'>;
-
-export interface Inputs {
-  readonly lock: InputLock;
-  /** How many packages had to be fetched, because the cache lacked them. */
-  readonly fetched: number;
-  /** Paths of the unpacked packages in the cache. */
-  readonly packageTree: string;
-  readonly extraTree: string | null;
-  readonly toolTree: string;
-  readonly toolchain: Toolchain;
-}
-
-export async function provideInputs(options: InputOptions): Promise<Inputs> {
+export async function provideInputs(options: InputOptions) {
   const { cache, offline } = options;
   const lock =
     options.lockFile === null ? await resolveAll(options) : await takeFrom(options.lockFile, options);
@@ -82,6 +65,7 @@ export async function provideInputs(options: InputOptions): Promise<Inputs> {
   options.onToolchain?.(toolchain);
   return {
     lock,
+    /** How many packages had to be fetched, because the cache lacked them. */
     fetched: first + (await others),
     packageTree: await unpackPackages(cache, lock.base),
     extraTree: lock.extra.length === 0 ? null : await unpackPackages(cache, lock.extra),

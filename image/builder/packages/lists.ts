@@ -9,12 +9,6 @@ import { MirrorError } from './mirrors/download.ts';
 import type { Mirror, Mirrors } from './mirrors/mirrors.ts';
 import type { Release } from './mirrors/release.ts';
 
-export interface Suites {
-  /** Each mirror with the release of one suite. The first is the main suite. */
-  readonly suites: readonly Mirror[];
-  readonly warnings: readonly string[];
-}
-
 export interface PackageList {
   readonly sha256: string;
   readonly read: () => Promise<Buffer>;
@@ -23,8 +17,11 @@ export interface PackageList {
 export const noSecurityWarning =
   "the packages lack Debian's security updates: name a mirror with --security-mirror URL, and build without --lock";
 
-/** @param more suites of the main archive, besides the release itself. */
-export async function readSuites(mirrors: Mirrors, more: readonly string[]): Promise<Suites> {
+/**
+ * Returns each mirror with the release of one suite. The first is the main suite.
+ * @param more suites of the main archive, besides the release itself.
+ */
+export async function readSuites(mirrors: Mirrors, more: readonly string[]) {
   const main = await mirrors.find('debian');
   const suites = [main];
   for (const suite of more)

@@ -9,16 +9,7 @@ import { type Architecture, architectureNames, architectureOf } from '../../base
 import { BuildError } from '../../base/build-error.ts';
 import { readLockedPackages } from '../binary/locked-package.ts';
 import type { Package } from './package.ts';
-
-const packageSchema = z.strictObject({
-  name: z.string(),
-  version: z.string(),
-  architecture: z.string(),
-  archive: z.enum(['debian', 'debian-security']),
-  path: z.string(),
-  sizeBytes: z.int().positive(),
-  sha256: z.string().regex(/^[0-9a-f]{64}$/),
-});
+import { packageSchema } from './package.ts';
 
 const imagePackagesSchema = z.strictObject({ name: z.string(), packages: z.array(packageSchema) });
 
@@ -88,6 +79,8 @@ const releasedSchema = lockSchema
   }));
 
 export type Lock = z.infer<typeof lockSchema>;
+/** The lock file's content, except for the versions that become known later in the build. */
+export type InputLock = Omit<Lock, 'node' | 'kernel'>;
 /** The packages of one container image, dependencies included. */
 export type ImagePackages = z.infer<typeof imagePackagesSchema>;
 

@@ -3,7 +3,7 @@ import type { Cache } from '../../base/cache/cache.ts';
 import type { Recipe } from '../recipe/schema.ts';
 import { readControlFiles } from './archives/deb.ts';
 import { packageFile } from './fetch.ts';
-import type { InputLock } from './inputs.ts';
+import type { InputLock } from './lock.ts';
 import type { Package } from './package.ts';
 import { findScriptEffects, type ScriptContext } from './script-effects.ts';
 

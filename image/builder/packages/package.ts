@@ -1,15 +1,16 @@
 /** A Debian package as the lock file records it. */
+import * as z from 'zod';
 
-/** Debian's two archives. A package's path is relative to the mirror of its archive. */
-export type ArchiveName = 'debian' | 'debian-security';
-
-export interface Package {
-  readonly name: string;
-  readonly version: string;
-  readonly architecture: string;
-  readonly archive: ArchiveName;
+export const packageSchema = z.strictObject({
+  name: z.string(),
+  version: z.string(),
+  architecture: z.string(),
+  archive: z.enum(['debian', 'debian-security']),
   /** Relative to the mirror of the package's archive. */
-  readonly path: string;
-  readonly sizeBytes: number;
-  readonly sha256: string;
-}
+  path: z.string(),
+  sizeBytes: z.int().positive(),
+  sha256: z.string().regex(/^[0-9a-f]{64}$/),
+});
+
+export type Package = Readonly<z.infer<typeof packageSchema>>;
+export type ArchiveName = Package['archive'];

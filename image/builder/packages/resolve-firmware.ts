@@ -1,18 +1,17 @@
 /** Resolves the packages with firmware and microcode, without their dependencies. */
 import { BuildError } from '../../base/build-error.ts';
-import type { Cache } from '../../base/cache/cache.ts';
+import type { BuildContext } from '../context.ts';
 import type { ImagePlan } from '../plan/plan.ts';
 import { openApt, updateLists } from './apt.ts';
 import { MirrorError } from './mirrors/download.ts';
 import type { Package } from './package.ts';
 import { resolvePackages } from './resolve.ts';
 
-export async function resolveFirmware(options: {
-  readonly plan: Pick<ImagePlan, 'architecture' | 'firmwarePackages'>;
-  readonly cache: Cache;
-  readonly offline: boolean;
-  readonly warn: (text: string) => void;
-}): Promise<readonly Package[]> {
+export async function resolveFirmware(
+  options: Pick<BuildContext, 'cache' | 'offline' | 'warn'> & {
+    readonly plan: Pick<ImagePlan, 'architecture' | 'firmwarePackages'>;
+  },
+): Promise<readonly Package[]> {
   const { plan, cache } = options;
   const names = plan.firmwarePackages;
   if (names.length === 0) return [];

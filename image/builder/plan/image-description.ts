@@ -2,18 +2,14 @@
  * Makes the file in which an image describes itself, `/usr/lib/trivet/image.json`
  * (runtime/machine/updates/formats.md, "How an image describes itself").
  */
-import type { SignedDocument } from '../../../runtime/machine/updates/source/signed-document.ts';
+
+import type { Signer } from '../signing/signer.ts';
 import type { ImagePlan } from './plan.ts';
 
-export interface KeyDescription {
-  readonly kind: 'development' | 'operator';
-  readonly publicKeyPem: string;
-  readonly updateKey?: string | undefined;
-  /** Only for images with an update source. */
-  readonly updateRoot?: SignedDocument;
-}
-
-export function describeImage(plan: ImagePlan, keys: KeyDescription): string {
+export function describeImage(
+  plan: ImagePlan,
+  keys: Pick<Signer, 'kind' | 'publicKeyPem' | 'updateKey' | 'updateRoot'>,
+): string {
   const { name, version, architecture, target, updates } = plan;
   const description = {
     name,

@@ -1,6 +1,7 @@
 /** Reads a recipe and the recipes that it extends. All faults of a recipe are reported together. */
 
 import path from 'node:path';
+import { orNull } from '../../../runtime/base/or-null.ts';
 import {
   type ReadDocument,
   readDocument,
@@ -68,11 +69,7 @@ async function readExtending(file: string, below: readonly string[]): Promise<Lo
 
 /** Faults in the text are ignored here, because `parseRecipe` reports them. */
 function peek(text: string): { extends?: unknown; node?: { witness?: unknown }; target?: unknown } {
-  try {
-    return readYaml(text, '', { warn: () => {} }).value ?? {};
-  } catch {
-    return {};
-  }
+  return orNull(() => readYaml(text, '', { warn: () => {} }).value) ?? {};
 }
 
 function extendedFile(name: unknown, file: string): string | null {

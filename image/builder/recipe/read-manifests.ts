@@ -56,14 +56,11 @@ async function textsOf(item: RecipeManifests[number], directory: string): Promis
 
 /** Returns the manifests in a folder and in the folders below it, sorted. Hidden files are left out. */
 async function filesIn(folder: string): Promise<readonly string[]> {
-  return (await manifestNamesIn(folder)).map((name) => path.join(folder, name));
-}
-
-/** Returns relative paths with slashes, so that order and hidden files are the same on Windows. */
-async function manifestNamesIn(folder: string): Promise<readonly string[]> {
   const names = await readdir(folder, { recursive: true });
+  // With slashes, the order and the hidden files are the same on Windows.
   return names
     .map((name) => name.replaceAll(path.sep, '/'))
     .filter(isManifestFile)
-    .sort();
+    .sort()
+    .map((name) => path.join(folder, name));
 }

@@ -1,6 +1,7 @@
 /** Reads the recipe that the build has written beside an image. Any version of Trivet may have written it. */
 import { readFileSync } from 'node:fs';
 import { parse } from 'yaml';
+import { orNull } from '../../../runtime/base/or-null.ts';
 
 /** The fields that `trivet flash` and `trivet boot` look at, without defaults. */
 export interface RecipeBeside {
@@ -24,9 +25,5 @@ export interface RecipeBeside {
 export function readRecipeBeside(imageFile: string | null): RecipeBeside | null {
   const file = imageFile?.replace(/\.raw(\.zst)?$/, '.recipe.yaml');
   if (file === undefined || file === imageFile) return null;
-  try {
-    return parse(readFileSync(file, 'utf8')) as RecipeBeside | null;
-  } catch {
-    return null;
-  }
+  return orNull(() => parse(readFileSync(file, 'utf8')) as RecipeBeside | null);
 }

@@ -1,13 +1,12 @@
 /** Keeps downloads in the cache under their digests, and remembers the digests of tags for `--offline`. */
 import { createHash } from 'node:crypto';
 import { createWriteStream, existsSync } from 'node:fs';
-import { mkdir, readFile, rename, rm } from 'node:fs/promises';
+import { mkdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { BuildError } from '../../base/build-error.ts';
 import { type Cache, cacheKey } from '../../base/cache/cache.ts';
-import { unfinishedPath } from '../../base/cache/owner.ts';
-import { replaceFile } from '../../base/cache/replace-file.ts';
+import { replaceFile, replaceWith } from '../../base/cache/replace-file.ts';
 
 export interface Part {
   readonly digest: string;
@@ -44,14 +43,10 @@ export async function storeBlob(
       );
   }
   const file = blobFile(cache, digest);
-  const unfinished = unfinishedPath(file);
   await mkdir(path.dirname(file), { recursive: true });
-  try {
-    await pipeline(checked(), createWriteStream(unfinished, { flush: true, mode: 0o600 }));
-    await rename(unfinished, file);
-  } finally {
-    await rm(unfinished, { force: true });
-  }
+  await replaceWith(file, (hidden) =>
+    pipeline(checked(), createWriteStream(hidden, { flush: true, mode: 0o600 })),
+  );
 }
 
 export function rememberTag(cache: Cache, name: string, digest: string): Promise<void> {

@@ -10,8 +10,8 @@ import { createHash } from 'node:crypto';
 import { lstat, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import type { Architecture } from '../../base/architecture.ts';
-import { type Cache, cached, cacheKey } from '../../base/cache/cache.ts';
+import { cached, cacheKey } from '../../base/cache/cache.ts';
+import type { BuildContext } from '../context.ts';
 import type { GuestAgent } from '../recipe/guest-agents.ts';
 import { addonFolders, addonInputs, placeAddonFiles, selectAddonPrograms } from './addon-files.ts';
 import { placePublicAuthorities } from './certificates.ts';
@@ -21,7 +21,7 @@ import { guestFileDirectories, placeGuestAgents } from './guests/place-guest-age
 import { addLibraries } from './libraries.ts';
 import { parseAssignments, readList } from './list-file.ts';
 import { type KernelModules, kernelFileOf, moduleDirectory } from './modules.ts';
-import { placeCopy, placeLink, placeText } from './place.ts';
+import { placeCopy, placeLink, placeText, placeTree } from './place.ts';
 import { listTree, selectPaths } from './select.ts';
 import { placeSkeleton } from './skeleton.ts';
 
@@ -52,11 +52,8 @@ export const ownFileDirectories: readonly (readonly [directory: string, target: 
   ...Object.entries(unitDirectories).map(([name, target]) => [path.join(units, name), target] as const),
 ];
 
-export interface BaseOptions {
-  readonly cache: Cache;
-  readonly architecture: Architecture;
-  /** The directory with the unpacked base packages. */
-  readonly packageTree: string;
+export interface BaseOptions
+  extends Pick<BuildContext, 'cache' | 'architecture' | 'packageTree' | 'encryptsData'> {
   readonly modules: KernelModules;
   /** The firmware files in `packageTree`, by their paths in the root. */
   readonly firmware: Readonly<Record<string, string>>;
@@ -64,8 +61,6 @@ export interface BaseOptions {
   readonly loadedAtBoot: readonly string[];
   /** The path of the file system with the container engine's programs. */
   readonly engine: string;
-  /** Include the programs that open an encrypted data partition. */
-  readonly encryptsData: boolean;
   readonly guestAgents?: readonly GuestAgent[];
 }
 
@@ -101,14 +96,10 @@ async function composeBase(tree: string, options: BaseOptions): Promise<void> {
   // Charts look up the kernel's features in this file.
   const features = kernelFileOf(packageTree, modules.kernelVersion, 'config');
   await placeCopy(tree, `boot/config-${modules.kernelVersion}`, features);
-  const moduleFiles = moduleDirectory(modules.tree, modules.kernelVersion);
-  for (const file of await listTree(moduleFiles)) {
-    await placeCopy(
-      tree,
-      path.join('usr/lib/modules', modules.kernelVersion, file),
-      path.join(moduleFiles, file),
-    );
-  }
+  await placeTree(
+    moduleDirectory(tree, modules.kernelVersion),
+    moduleDirectory(modules.tree, modules.kernelVersion),
+  );
   for (const [file, source] of Object.entries(options.firmware)) await placeCopy(tree, file, source);
   if (options.loadedAtBoot.length > 0)
     await placeText(tree, 'usr/lib/trivet/modules.env', `MODULES="${options.loadedAtBoot.join(' ')}"\n`);
@@ -118,19 +109,15 @@ async function composeBase(tree: string, options: BaseOptions): Promise<void> {
   await placeGuestAgents(tree, packageTree, { architecture, guestAgents: options.guestAgents ?? [] });
   await placePublicAuthorities(tree, packageTree);
   if (!options.encryptsData) return;
-  for (const file of await listTree(encryptedFiles))
-    await placeCopy(tree, file, path.join(encryptedFiles, file));
+  await placeTree(tree, encryptedFiles);
   await placeUnitLinks(tree, new URL('./encrypted-data/wants.txt', import.meta.url));
 }
 
 async function placeOwnFiles(tree: string): Promise<void> {
-  for (const file of await listTree(ownFiles)) await placeCopy(tree, file, path.join(ownFiles, file));
+  await placeTree(tree, ownFiles);
   await placeText(tree, 'etc/shadow', await readFile(path.join(ownFiles, 'etc/shadow'), 'utf8'), 0o600);
-  for (const [name, place] of Object.entries(unitDirectories)) {
-    const source = path.join(units, name);
-    for (const file of await listTree(source))
-      await placeCopy(tree, path.join(place, file), path.join(source, file));
-  }
+  for (const [name, place] of Object.entries(unitDirectories))
+    await placeTree(path.join(tree, place), path.join(units, name));
   await placeUnitLinks(tree, pathToFileURL(path.join(units, 'wants.txt')));
   const systemd = unitDirectories.system!;
   await placeLink(tree, path.join(systemd, 'default.target'), 'multi-user.target');

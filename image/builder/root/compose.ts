@@ -4,34 +4,24 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { BuildError } from '../../base/build-error.ts';
 import { type MadeImage, placeDescriptions } from '../containers/make-images.ts';
-import type { ImagePlan } from '../plan/plan.ts';
-import { contentOf, type RecipeFile } from '../recipe/file-schema.ts';
-import { runTool, type Tools } from '../tools/tools.ts';
+import type { BuildContext } from '../context.ts';
+import type { InputLock } from '../packages/lock.ts';
+import { contentOf } from '../recipe/file-schema.ts';
+import { runTool } from '../tools/tools.ts';
 import { addCertificates } from './certificates.ts';
 import { addCopyrights, type PackageSource } from './copyrights.ts';
 import { addLibraries } from './libraries.ts';
 import { placeNativePrograms } from './native-programs.ts';
-import { placeCopy, placeLink, placeText } from './place.ts';
+import { placeCopy, placeLink, placeText, placeTree } from './place.ts';
 import { listTree } from './select.ts';
 import { placeSkeleton } from './skeleton.ts';
 import { withoutUnusedFirmware } from './wifi-firmware.ts';
 
-export interface ComposeOptions {
-  readonly plan: ImagePlan;
+export interface ComposeOptions extends BuildContext {
   /** The content of `/usr/lib/trivet/image.json`. */
   readonly description: string;
-  readonly tools: Tools;
   /** The finished base tree. */
   readonly base: string;
-  /** The directory with the unpacked base packages, from which libraries are taken. */
-  readonly packageTree: string;
-  /**
-   * The directory with the unpacked extra packages of the recipe and their dependencies, without base
-   * packages. Null when the recipe has no extra packages.
-   */
-  readonly extraTree: string | null;
-  /** The names of the installed packages, grouped by the tree that they come from. */
-  readonly sources: readonly PackageSource[];
   /** The container images. Only their descriptions are added here: `makeRootFileSystem` adds their files. */
   readonly images: readonly MadeImage[];
   /** The C program for the pods' network and volumes. */
@@ -52,7 +42,7 @@ const documentation = /^usr\/share\/(doc|man|info|lintian|locale|bash-completion
  */
 export async function composeRoot(options: ComposeOptions): Promise<void> {
   const { plan, output, base } = options;
-  await copyTree(base, output, await listTree(base));
+  await placeTree(output, base, { shared: true });
   await placeSkeleton(output);
   if (options.extraTree !== null) await addExtraPackages(options, options.extraTree);
   for (const file of plan.baseFiles) await placeCopy(output, file, path.join(options.packageTree, file));
@@ -61,7 +51,7 @@ export async function composeRoot(options: ComposeOptions): Promise<void> {
   await addLibraries(output, ['usr/bin/trivet'], [options.packageTree], plan.architecture);
   await placeNativePrograms(output, options.native);
   await placeDescriptions(output, options.images);
-  await addCopyrights(output, options.sources);
+  await addCopyrights(output, sourcesOf(options));
   await placeText(output, 'usr/share/doc/trivet/copyright', options.licensesText);
   await placeText(output, 'usr/lib/trivet/image.json', options.description, 0o600);
   for (const [file, content] of Object.entries(options.bootLoader)) await placeText(output, file, content);
@@ -72,13 +62,10 @@ export async function composeRoot(options: ComposeOptions): Promise<void> {
   }
   for (const { path: link, target } of plan.links) await placeLink(output, link.slice(1), target);
   await addCertificates(output, plan.certificates);
-  for (const file of plan.files) await placeRecipeFile(output, file);
+  for (const file of plan.files)
+    await placeText(output, file.path.slice(1), contentOf(file), Number.parseInt(file.mode, 8));
   for (const unit of plan.enabledUnits) await enableUnit(output, unit);
   await placeText(output, 'etc/trivet/config.yaml', plan.configuration, 0o600);
-}
-
-async function copyTree(source: string, target: string, files: readonly string[]): Promise<void> {
-  for (const file of files) await placeCopy(target, file, path.join(source, file), { shared: true });
 }
 
 /**
@@ -89,7 +76,7 @@ async function addExtraPackages(options: ComposeOptions, extraTree: string): Pro
   const { output, plan } = options;
   const all = (await listTree(extraTree)).filter((file) => !documentation.test(file));
   const files = withoutUnusedFirmware(all, plan);
-  await copyTree(extraTree, output, files);
+  for (const file of files) await placeCopy(output, file, path.join(extraTree, file), { shared: true });
   await addLibraries(output, files, [options.packageTree], plan.architecture);
   if (!files.some((file) => file.startsWith('usr/lib/sysusers.d/'))) return;
   for (const file of ['etc/passwd', 'etc/group', 'etc/shadow']) {
@@ -112,10 +99,9 @@ async function enableUnit(tree: string, unit: string): Promise<void> {
   await placeLink(tree, `usr/lib/systemd/system/multi-user.target.wants/${unit}`, `../${template}`);
 }
 
-/**
- * Writes a file of the recipe into the tree. `source` is not needed here, because recipe/resolve.ts has
- * already read that file into `content` or `base64`.
- */
-async function placeRecipeFile(tree: string, file: RecipeFile): Promise<void> {
-  await placeText(tree, file.path.slice(1), contentOf(file), Number.parseInt(file.mode, 8));
+/** The image's Debian packages, including those whose files are only in the initrd or the kernel image. */
+function sourcesOf({ lock, packageTree, extraTree }: BuildContext): readonly PackageSource[] {
+  const names = (packages: InputLock['base']): readonly string[] => packages.map(({ name }) => name);
+  const base = { tree: packageTree, packages: names(lock.base) };
+  return extraTree === null ? [base] : [base, { tree: extraTree, packages: names(lock.extra) }];
 }

@@ -4,11 +4,12 @@
  */
 import { rm, stat } from 'node:fs/promises';
 import path from 'node:path';
-import { type Cache, cached, cacheKey } from '../../base/cache/cache.ts';
+import { cached, cacheKey } from '../../base/cache/cache.ts';
 import { newDirectory, ownedByRoot, place } from '../../base/file-tree/file-tree.ts';
 import { writeArchive } from '../../base/file-tree/write-archive.ts';
+import type { BuildContext } from '../context.ts';
 import { sha256OfFile } from '../disk/write-disk.ts';
-import { runTool, type Tools } from '../tools/tools.ts';
+import { runTool } from '../tools/tools.ts';
 import { placeCopy, placeLink } from './place.ts';
 
 /** The programs to pack. `contents.txt` lists them too, so that the image gets their libraries. */
@@ -46,12 +47,7 @@ export function packedPrograms(packageTree: string): readonly PackedProgram[] {
   }));
 }
 
-export interface EngineOptions {
-  readonly cache: Cache;
-  readonly tools: Tools;
-  /** The directory with the unpacked base packages. */
-  readonly packageTree: string;
-}
+export type EngineOptions = Pick<BuildContext, 'cache' | 'tools' | 'packageTree'>;
 
 /** Returns the path of the file system. Its directory is named by the hash of everything that affects it. */
 export async function packEngine({ cache, tools, packageTree }: EngineOptions): Promise<string> {

@@ -60,8 +60,8 @@ async function followLink(tree: string, relative: string, sources: readonly stri
   const resolved = path.normalize(
     target.startsWith('/') ? target.slice(1) : path.join(path.dirname(relative), target),
   );
-  if (existsInTree(tree, resolved)) return [];
-  const source = sources.find((candidate) => existsInTree(candidate, resolved));
+  if (existsSync(path.join(tree, resolved))) return [];
+  const source = sources.find((candidate) => existsSync(path.join(candidate, resolved)));
   if (source === undefined) return [];
   if ((await lstat(path.join(source, resolved))).isDirectory()) return [];
   await placeCopy(tree, resolved, path.join(source, resolved));
@@ -76,10 +76,10 @@ async function addLibrary(
   architecture: Architecture,
 ): Promise<string> {
   const places = libraryDirectories(architecture).map((directory) => path.join(directory, name));
-  const present = places.find((place) => existsInTree(tree, place));
+  const present = places.find((place) => existsSync(path.join(tree, place)));
   if (present !== undefined) return present;
   for (const source of sources) {
-    const found = places.find((place) => existsInTree(source, place));
+    const found = places.find((place) => existsSync(path.join(source, place)));
     if (found === undefined) continue;
     await placeCopy(tree, found, path.join(source, found));
     return found;
@@ -90,16 +90,10 @@ async function addLibrary(
   );
 }
 
-function existsInTree(tree: string, relative: string): boolean {
-  const file = path.join(tree, relative);
-  return existsSync(file);
-}
-
 /** Returns null if the file is not ELF. Most files are not, so this reads only their first bytes. */
 async function readNeeds(file: string): Promise<ElfNeeds | null> {
   await using handle = await open(file);
-  const start = Buffer.alloc(4);
-  await handle.read(start, 0, 4, 0);
+  const { buffer: start } = await handle.read(Buffer.alloc(4));
   if (start.toString('latin1') !== '\x7fELF') return null;
   return readElfNeeds(await readFile(file));
 }

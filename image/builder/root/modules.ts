@@ -82,15 +82,7 @@ export async function readModuleIndex(cache: Cache, tools: Tools, packageTree: s
       if (file !== 'build' && file !== 'source')
         await placeCopy(all, file, path.join(source, file), { shared: true });
     }
-    await runTool(tools, 'depmod', [
-      '-C',
-      '/dev/null',
-      '-b',
-      output,
-      '-m',
-      '/usr/lib/modules',
-      kernelVersion,
-    ]);
+    await runDepmod(tools, output, kernelVersion);
     for (const table of indexTables)
       await rename(path.join(all, `modules.${table}`), path.join(output, table));
     await rm(path.join(output, 'usr'), { recursive: true });
@@ -123,8 +115,12 @@ async function unpackModules(
   for (const table of ['modules.builtin', 'modules.builtin.modinfo', 'modules.order']) {
     await placeCopy(target, table, path.join(source, table));
   }
-  await runTool(tools, 'depmod', ['-C', '/dev/null', '-b', output, '-m', '/usr/lib/modules', kernelVersion]);
+  await runDepmod(tools, output, kernelVersion);
   await placeDirectory(output, 'usr/lib/modules');
+}
+
+function runDepmod(tools: Tools, tree: string, kernelVersion: string) {
+  return runTool(tools, 'depmod', ['-C', '/dev/null', '-b', tree, '-m', '/usr/lib/modules', kernelVersion]);
 }
 
 export function moduleDirectory(tree: string, kernelVersion: string): string {

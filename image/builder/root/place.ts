@@ -1,6 +1,7 @@
 /** Puts files into a tree with the modes that images use, independent of the builder's umask. */
 import { chmod, copyFile, link, lstat, mkdir, readlink, rm, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { listTree } from './select.ts';
 
 /** Creates a directory and its parents with mode 0755. `mode` applies only to the directory itself. */
 export async function placeDirectory(tree: string, relative: string, mode = 0o755): Promise<void> {
@@ -59,4 +60,9 @@ export async function placeCopy(
   if (isLinked) return;
   await copyFile(source, target);
   await chmod(target, status.mode & 0o111 ? 0o755 : 0o644);
+}
+
+/** Copies all files and links below `source` into `target`. `placeCopy` explains `options`. */
+export async function placeTree(target: string, source: string, options: { readonly shared?: boolean } = {}) {
+  for (const file of await listTree(source)) await placeCopy(target, file, path.join(source, file), options);
 }

@@ -1,6 +1,7 @@
 /** Collects all components of an image, in the form that both formats of the bill of materials need. Pure. */
 import type { Notice } from '../../../runtime/machine/licenses/notices.ts';
 import type { NodePackageFacts } from '../containers/node/list-packages.ts';
+import type { NpmPackage } from '../packages/fetch-npm-package.ts';
 import { derivedUuid } from '../plan/plan.ts';
 import type { PackageFacts, SourcePackage } from './package-facts.ts';
 
@@ -38,11 +39,7 @@ export interface BillInput {
   /** The components of the executable. */
   readonly notices: readonly Notice[];
   /** The npm packages with their digests as `sha512-BASE64`. */
-  readonly integrities: readonly {
-    readonly name: string;
-    readonly version: string;
-    readonly integrity: string;
-  }[];
+  readonly integrities: readonly NpmPackage[];
   /** The npm packages in container images. */
   readonly nodePackages?: readonly NodePackageFacts[];
   readonly builderVersion: string;
@@ -160,6 +157,7 @@ function noticeComponent(notice: Notice, input: BillInput): BillComponent {
     (item) => item.name === name && item.version === version,
   )?.integrity;
   return {
+    ...unknown,
     id: `${isNpm ? 'npm' : 'part'}-${idText(name)}-${idText(version)}`,
     kind: name === 'trivet' ? 'application' : 'library',
     name,
@@ -170,9 +168,6 @@ function noticeComponent(notice: Notice, input: BillInput): BillComponent {
       /^[\d.]+$/.test(version) && { cpe: `cpe:2.3:a:${cpeNames.get(name)}:${version}:*:*:*:*:*:*:*` }),
     ...(source === 'Debian package' && linkedPackage(notice, input.release)),
     checksum: checksumOf(integrity),
-    supplier: null,
-    maintainer: null,
-    homepage: null,
     origin: `in the executable /usr/bin/trivet: ${source}`,
   };
 }

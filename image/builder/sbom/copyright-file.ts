@@ -2,17 +2,7 @@
  * Reads the licences in Debian's machine-readable copyright files (copyright-format 1.0) as SPDX expressions.
  */
 
-/**
- * Families of licences that have versions. `toIdentifier` converts their names by a rule: `GPL-2+` becomes
- * `GPL-2.0-or-later`.
- */
-const families: Readonly<Record<string, string>> = {
-  GPL: 'GPL',
-  LGPL: 'LGPL',
-  AGPL: 'AGPL',
-  GFDL: 'GFDL',
-};
-/** SPDX's names of other licences, by Debian's short names in lower case. */
+/** SPDX's names of the licences without a rule, by Debian's short names in lower case. */
 const names: Readonly<Record<string, string>> = {
   'apache-2.0': 'Apache-2.0',
   'artistic-2.0': 'Artistic-2.0',
@@ -98,12 +88,12 @@ function join(expressions: readonly string[], operator: string): string {
 }
 
 function toIdentifier(name: string): string {
+  // The names of these families follow a rule: `GPL-2+` becomes `GPL-2.0-or-later`.
   const [, family = '', version = '', later = ''] =
     /^(A?GPL|LGPL|GFDL)-(\d(?:\.\d)?)(?:\.0)?(\+|-or-later|-only)?$/i.exec(name) ?? [];
-  const known = families[family.toUpperCase()];
-  if (known !== undefined) {
+  if (family !== '') {
     const full = version.includes('.') ? version : `${version}.0`;
-    return `${known}-${full}-${/^(\+|-or-later)$/i.test(later) ? 'or-later' : 'only'}`;
+    return `${family.toUpperCase()}-${full}-${/^(\+|-or-later)$/i.test(later) ? 'or-later' : 'only'}`;
   }
   return (
     names[name.toLowerCase()] ??

@@ -17,11 +17,7 @@ export interface SourcePackage {
   readonly version: string;
 }
 
-export interface PackageFacts {
-  readonly name: string;
-  readonly version: string;
-  readonly architecture: string;
-  readonly sha256: string;
+export interface PackageFacts extends Pick<Package, 'name' | 'version' | 'architecture' | 'sha256'> {
   /** The source package from which the package was built, with its version. */
   readonly source: SourcePackage;
   /** The source packages whose code is compiled into this package, such as the modules of a Go program. */
@@ -43,20 +39,15 @@ export async function readPackageFacts(
   packages: readonly Package[],
   tree: string,
 ): Promise<readonly PackageFacts[]> {
-  const key = cacheKey({ format, packages: packages.map((item) => item.sha256), source: await ownSource() });
+  // The cached licences depend on this code.
+  const source = await readFile(new URL('./copyright-file.ts', import.meta.url), 'utf8');
+  const key = cacheKey({ format, packages: packages.map((item) => item.sha256), source });
   const directory = await cached(cache, 'package-facts', key, async (output) => {
     const facts: PackageFacts[] = [];
     for (const item of packages) facts.push(await readFacts(cache, item, tree));
     await writeFile(path.join(output, 'facts.json'), JSON.stringify(facts));
   });
   return JSON.parse(await readFile(path.join(directory, 'facts.json'), 'utf8')) as PackageFacts[];
-}
-
-/**
- * Returns the source of copyright-file.ts for the cache key, because the cached licences depend on that code.
- */
-function ownSource(): Promise<string> {
-  return readFile(new URL('./copyright-file.ts', import.meta.url), 'utf8');
 }
 
 async function readFacts(cache: Cache, item: Package, tree: string): Promise<PackageFacts> {

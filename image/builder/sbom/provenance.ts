@@ -1,10 +1,11 @@
 /** Records where every file of an image's root file system comes from: `NAME.files.json`. */
 import { createHash } from 'node:crypto';
-import { lstat, readFile, readlink } from 'node:fs/promises';
+import { lstat, readlink } from 'node:fs/promises';
 import path from 'node:path';
 import { applyArchive } from '../../base/file-tree/apply-archive.ts';
 import { contentBytes, sizeOf } from '../../base/file-tree/content.ts';
 import { newDirectory, walk } from '../../base/file-tree/file-tree.ts';
+import { sha256OfFile } from '../disk/write-disk.ts';
 import { ownFileDirectories } from '../root/base.ts';
 import type { PackedProgram } from '../root/engine.ts';
 import { listTree } from '../root/select.ts';
@@ -70,10 +71,7 @@ export async function recordFiles(options: ProvenanceOptions): Promise<readonly 
     if (status.isSymbolicLink()) {
       records.push({ ...shared, type: 'link', sizeBytes: 0, target: await readlink(source) });
     } else {
-      const sha256 = createHash('sha256')
-        .update(await readFile(source))
-        .digest('hex');
-      records.push({ ...shared, type: 'file', sizeBytes: status.size, sha256 });
+      records.push({ ...shared, type: 'file', sizeBytes: status.size, sha256: await sha256OfFile(source) });
     }
   }
   return records;

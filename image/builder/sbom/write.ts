@@ -9,13 +9,7 @@ import { formatCycloneDx } from './cyclonedx.ts';
 import type { FileRecord } from './provenance.ts';
 import { formatSpdx } from './spdx.ts';
 
-export interface BillFiles {
-  readonly spdx: string;
-  readonly cyclonedx: string;
-  readonly files: string;
-}
-
-export function billNames(fileName: string): BillFiles {
+export function billNames(fileName: string) {
   return {
     spdx: `${fileName}.spdx.json`,
     cyclonedx: `${fileName}.cdx.json`,

@@ -2,6 +2,7 @@
  * Finds private keys in a text, and derives the bytes by which a copy in any usual encoding is found. Pure.
  */
 import { createPrivateKey, type KeyObject } from 'node:crypto';
+import { orNull } from '../../../runtime/base/or-null.ts';
 import { minPatternBytes } from './byte-search.ts';
 
 /** A program that only reads keys has the first line too, so the expression requires a body. */
@@ -19,11 +20,7 @@ export function findKeyTexts(text: string): readonly string[] {
 
 /** Returns null for a key with a password, or in a format that Trivet does not write. */
 export function parseKey(text: string): KeyObject | null {
-  try {
-    return createPrivateKey({ key: text, passphrase: '' });
-  } catch {
-    return null;
-  }
+  return orNull(() => createPrivateKey({ key: text, passphrase: '' }));
 }
 
 /** Covers DER, PEM of each syntax and line length, JWK and hexadecimal digits. */
@@ -40,13 +37,9 @@ export function patternsOfKey(text: string): readonly Buffer[] {
 
 /** The secret number has the same bytes in all formats of a key. */
 function scalarOf(text: string): Buffer | null {
-  try {
-    const { d = '' } = parseKey(text)?.export({ format: 'jwk' }) ?? {};
-    return d === '' ? null : Buffer.from(d, 'base64url').subarray(0, 32);
-  } catch {
-    // JWK has no form for some kinds of keys.
-    return null;
-  }
+  // JWK has no form for some kinds of keys.
+  const { d = '' } = orNull(() => parseKey(text)?.export({ format: 'jwk' })) ?? {};
+  return d === '' ? null : Buffer.from(d, 'base64url').subarray(0, 32);
 }
 
 /** Covers the text, its form in JSON, and Base64 of any data that contains it. */

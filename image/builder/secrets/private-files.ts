@@ -3,9 +3,11 @@
  * so that each computer makes the same image from it. `require-no-secrets.ts` catches what these rules miss.
  */
 
-import { closeSync, existsSync, lstatSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
+import { existsSync, lstatSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { namesIn } from '../../../runtime/base/files/optional-files.ts';
+import { contentOfFile } from '../../../runtime/base/image-archive/content.ts';
+import { orNull } from '../../../runtime/base/or-null.ts';
 import { rootPath } from '../../../runtime/machine/updates/source/root-document.ts';
 import { recipeFields } from '../recipe/schema.ts';
 import { publicKeyFile } from '../signing/key-files.ts';
@@ -91,12 +93,7 @@ function isUpdateName(name: string): boolean {
 
 function isBackup(file: string): boolean {
   if (!file.endsWith('.backup')) return false;
-  const [start, handle] = [Buffer.alloc(32), openSync(file, 'r')];
-  try {
-    readSync(handle, start);
-  } finally {
-    closeSync(handle);
-  }
+  const start = contentOfFile(file).read(0, 32);
   return /^(trivet backup |age-encryption\.org)/.test(start.toString('latin1'));
 }
 
@@ -150,10 +147,6 @@ function secretIn(text: string): string | undefined {
 
 /** Returns null for a large or unreadable file, and for all that is no file. */
 export function readText(file: string, maxBytes = maxTextBytes): string | null {
-  try {
-    const stats = statSync(file);
-    return stats.isFile() && stats.size <= maxBytes ? readFileSync(file, 'latin1') : null;
-  } catch {
-    return null;
-  }
+  const stats = orNull(() => statSync(file));
+  return stats?.isFile() && stats.size <= maxBytes ? orNull(() => readFileSync(file, 'latin1')) : null;
 }

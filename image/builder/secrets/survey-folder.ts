@@ -1,6 +1,7 @@
 /** Lists what a folder of the user has besides the application, before the folder is shipped. */
 import { type Dirent, readdirSync } from 'node:fs';
 import path from 'node:path';
+import { orNull } from '../../../runtime/base/or-null.ts';
 import { findKeyTexts } from './patterns.ts';
 import { isDependencyFolder, type PrivateKind, privateKindOf, readText } from './private-files.ts';
 
@@ -30,9 +31,6 @@ export function keysIn(file: string): readonly string[] {
 
 /** The code that ships a folder reports why it cannot be read. */
 export function entriesOf(folder: string): readonly Dirent[] {
-  try {
-    return readdirSync(folder, { withFileTypes: true }).sort((a, b) => (a.name < b.name ? -1 : 1));
-  } catch {
-    return [];
-  }
+  const entries = orNull(() => readdirSync(folder, { withFileTypes: true })) ?? [];
+  return entries.sort((a, b) => (a.name < b.name ? -1 : 1));
 }

@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { rootPath } from '../../../runtime/machine/updates/source/root-document.ts';
 import { publicKeyOf } from '../../../runtime/machine/updates/source/signed-document.ts';
 import { BuildError } from '../../base/build-error.ts';
+import type { BuildContext } from '../context.ts';
 import type { LocatedRecipe } from '../recipe/parse.ts';
 import { completeRecipe, refuseExampleSecret } from './complete-recipe.ts';
 import { developmentKeys, developmentSource } from './development-keys.ts';
@@ -31,12 +32,9 @@ export interface KeyOptions {
   readonly isPlain?: boolean | undefined;
 }
 
-export interface BuildKeys {
+export interface BuildKeys extends Pick<BuildContext, 'signer' | 'updateSigner'> {
   /** The recipe, with what it takes from the keys. */
   readonly located: LocatedRecipe;
-  readonly signer: Signer;
-  /** Signs and encrypts the update file. */
-  readonly updateSigner: Pick<Signer, 'signFile' | 'updateKey'>;
 }
 
 /**

@@ -30,7 +30,7 @@ const dayMilliseconds = 24 * 60 * 60 * 1000;
 
 /** @throws BuildError when the directory exists already or cannot be written. */
 export async function createKeyDirectory(directory: string, now: Date): Promise<ImageKeys> {
-  if (await exists(directory)) {
+  if (await lstat(directory).catch(() => null)) {
     throw new BuildError(
       'keys',
       `${directory} exists already, and keys are never overwritten, because machines in the field could then no longer be updated. Name another directory with --dir.`,
@@ -132,11 +132,4 @@ async function readIdentity(directory: string, name: EnrolmentName, now: Date): 
 
 function mismatch(file: string, other: string): BuildError {
   return new BuildError('keys', `${file} and ${other} beside it do not belong together: their keys differ.`);
-}
-
-function exists(file: string): Promise<boolean> {
-  return lstat(file).then(
-    () => true,
-    () => false,
-  );
 }

@@ -2,17 +2,12 @@
 import type { SignedDocument } from '../../../runtime/machine/updates/source/signed-document.ts';
 import { signProgram } from './authenticode.ts';
 import { type EnrolmentFiles, makeEnrolmentFiles } from './enrolment.ts';
-import { type ImageKeys, type KeyKind, signFile } from './image-keys.ts';
+import { type ImageKeys, signFile } from './image-keys.ts';
 
-export interface Signer {
-  readonly kind: KeyKind;
-  /** An Ed25519 key in PEM. Devices check updates with it. */
-  readonly publicKeyPem: string;
-  /** Devices decrypt updates with this secret key. The development keys have none. */
-  readonly updateKey?: string | undefined;
+export interface Signer extends Pick<ImageKeys, 'kind' | 'publicKeyPem' | 'updateKey'> {
   readonly enrolment: EnrolmentFiles;
   /** The newest root document of the update source. Left out if the image has no update source. */
-  readonly updateRoot?: SignedDocument;
+  readonly updateRoot?: SignedDocument | undefined;
   /** @param name the program's name for error messages. */
   signProgram(name: string, program: Uint8Array): Uint8Array;
   /** Returns the raw Ed25519 signature. */

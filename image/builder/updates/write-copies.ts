@@ -11,6 +11,7 @@ import {
   type SignedCopy,
 } from '../../../runtime/machine/updates/copies/copy-format.ts';
 import type { UpdatePart } from '../../../runtime/machine/updates/format.ts';
+import { inBlocks } from '../../../runtime/machine/updates/slot-writer.ts';
 import { signedHead, type UpdateOptions, type UpdateSource, writeUpdate } from './write-update.ts';
 
 type CopyOptions = Pick<UpdateOptions, 'manifest' | 'sources' | 'sign' | 'updateKey'>;
@@ -56,12 +57,7 @@ async function describePart(source: UpdateSource, updateKey: string | undefined)
   return { kind: 'file', path: source.path ?? path.basename(source.file), ...common };
 }
 
-async function* framesOf(file: string): AsyncGenerator<Buffer> {
-  let pending = Buffer.alloc(0);
-  for await (const piece of createReadStream(file, { highWaterMark: copyFrameBytes })) {
-    pending = pending.length === 0 ? piece : Buffer.concat([pending, piece]);
-    for (; pending.length >= copyFrameBytes; pending = pending.subarray(copyFrameBytes))
-      yield pending.subarray(0, copyFrameBytes);
-  }
-  if (pending.length > 0) yield pending;
+/** A frame's content is valid until the next one is requested. */
+function framesOf(file: string): AsyncGenerator<Buffer> {
+  return inBlocks(createReadStream(file, { highWaterMark: copyFrameBytes }), copyFrameBytes);
 }

@@ -7,6 +7,7 @@
 import { createHash } from 'node:crypto';
 import { open, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { constants, zstdCompress } from 'node:zlib';
 import { compareVersions } from '../../../runtime/base/version-order.ts';
@@ -44,18 +45,12 @@ export interface PatchOptions {
   readonly cache: Cache;
 }
 
-export interface WrittenPatch {
-  /** A machine accepts the patch only if it runs this version with this root hash. */
-  readonly fromVersion: string;
-  readonly fromRootHash: string;
-  readonly sizeBytes: number;
-}
-
 /**
+ * A machine accepts the patch only if it runs the returned version with the returned root hash.
  * @throws `BuildError` `usage` if no machine could install the patch; `UpdateError` `damaged` if an update is
  * damaged
  */
-export async function writePatch(options: PatchOptions): Promise<WrittenPatch> {
+export async function writePatch(options: PatchOptions) {
   const { output, updateKey } = options;
   const [from, to] = [options.from.withKey(updateKey), options.to.withKey(updateKey)];
   requireNewer(from.manifest, to.manifest);
@@ -146,7 +141,7 @@ async function* oldContent(from: UpdateFile, part: UpdatePart): AsyncGenerator<U
  */
 async function isTreeComputable(update: UpdateFile): Promise<boolean> {
   const { manifest } = update;
-  const verity = await readWhole(update.content(partOf(manifest, 'verity')));
+  const verity = await buffer(update.content(partOf(manifest, 'verity')));
   const salt = saltOf(verity);
   if (salt === null) return false;
   const leaves: Buffer[] = [];
@@ -154,12 +149,6 @@ async function isTreeComputable(update: UpdateFile): Promise<boolean> {
     leaves.push(hashBlocks(piece, salt));
   }
   return buildTree(Buffer.concat(leaves), salt).equals(verity.subarray(hashBlockBytes));
-}
-
-async function readWhole(content: AsyncIterable<Uint8Array>): Promise<Buffer> {
-  const whole: Uint8Array[] = [];
-  for await (const piece of content) whole.push(piece);
-  return Buffer.concat(whole);
 }
 
 async function* firstBlock(content: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {

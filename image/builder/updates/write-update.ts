@@ -3,7 +3,7 @@
  * `runtime/machine/updates/format.ts` defines the format. The same parts and key always give an identical
  * file.
  */
-import { type FileHandle, open, rename, stat } from 'node:fs/promises';
+import { open, rename, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { encryptFrame, keyFingerprintOf } from '../../../runtime/machine/updates/encryption.ts';
 import {
@@ -12,7 +12,7 @@ import {
   type UpdateManifest,
   type UpdatePart,
 } from '../../../runtime/machine/updates/format.ts';
-import type { Cache } from '../../base/cache/cache.ts';
+import type { BuildContext } from '../context.ts';
 import { compressImage } from '../disk/compress.ts';
 import { pieces, sha256OfFile } from '../disk/write-disk.ts';
 
@@ -29,12 +29,9 @@ export interface UpdateSource {
   readonly diskOffset?: number;
 }
 
-export interface UpdateOptions {
-  readonly cache: Cache;
+export interface UpdateOptions extends Pick<BuildContext, 'cache' | 'workDirectory'> {
   readonly isQuick?: boolean;
   readonly output: string;
-  /** A directory for the compressed parts. */
-  readonly workDirectory: string;
   readonly manifest: Omit<UpdateManifest, 'format' | 'encryptedFor' | 'parts'>;
   readonly sources: readonly UpdateSource[];
   /** The update key of the machines that are to install the update. Without it, the file is plain. */
@@ -62,7 +59,7 @@ export async function writeUpdate(options: UpdateOptions): Promise<void> {
   {
     await using output = await open(unfinished, 'w');
     await output.writeFile(head);
-    for (const file of stored) await append(output, file);
+    for (const file of stored) for await (const { piece } of pieces(file)) await output.writeFile(piece);
   }
   await rename(unfinished, options.output);
 }
@@ -108,8 +105,4 @@ async function describePart(
   };
   if (source.kind !== 'file') return { kind: source.kind, ...common };
   return { kind: 'file', path: source.path ?? path.basename(source.file), ...common };
-}
-
-async function append(output: FileHandle, file: string): Promise<void> {
-  for await (const { piece } of pieces(file)) await output.writeFile(piece);
 }

@@ -5,6 +5,9 @@ import {
   readFromApi,
   requireSuccess,
 } from '../../../runtime/cluster/operator/api-request.ts';
+import type { Typed } from '../../../runtime/kubernetes/api/objects/object-bytes.ts';
+import type { Listed } from '../../../runtime/kubernetes/client/api-client.ts';
+import { pathOf } from '../../../runtime/kubernetes/client/object-ref.ts';
 import type { ClusterPlan } from './cluster-plan.ts';
 import type { ControlledCluster } from './local-cluster.ts';
 import type { StalePod } from './stale-pods.ts';
@@ -38,4 +41,11 @@ export function openClusterApi(plan: ClusterPlan, cluster: ControlledCluster): C
         if (![404, 409].includes(answer.status)) requireSuccess(answer);
       }),
   };
+}
+
+/** Lists objects with their types. The items of a built-in kind have no `kind` and no `apiVersion`. */
+export async function listAll<Type>(read: (path: string) => Promise<unknown>, of: Listed<Type>) {
+  const query = of.labelSelector ? `?labelSelector=${of.labelSelector}` : '';
+  const list = (await read(`${pathOf(of, of)}${query}`)) as { items?: readonly Typed<Type>[] } | null;
+  return list?.items ?? [];
 }

@@ -2,6 +2,7 @@
 
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { orNull } from '../../../runtime/base/or-null.ts';
 import { type ProcessRecord, recordProcess } from '../../../runtime/base/process-identity.ts';
 import { stateDirectory } from '../../../runtime/cli/clusters/running-clusters.ts';
 import { BuildError } from '../../base/build-error.ts';
@@ -45,9 +46,5 @@ export function writeRecord(directory: string, pid: number, kubeconfig: UserKube
 
 /** Returns null if the record is missing, or incomplete after a crash. */
 export function readRecord(directory: string): ClusterRecord | null {
-  try {
-    return JSON.parse(readFileSync(path.join(directory, recordFile), 'utf8')) as ClusterRecord;
-  } catch {
-    return null;
-  }
+  return orNull(() => JSON.parse(readFileSync(path.join(directory, recordFile), 'utf8')) as ClusterRecord);
 }

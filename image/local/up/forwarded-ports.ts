@@ -19,24 +19,14 @@ export interface Forward extends PublishedPort {
   readonly patienceMilliseconds?: RelayTarget['patienceMilliseconds'];
 }
 
-export interface ForwardedPorts {
-  readonly relay: SupervisedProgram;
-  /** The port on this machine for each forward, in the same order. */
-  readonly ports: readonly number[];
-  /** Takes the same forwards with other `hosts` or another `nodePort`. Open connections stay. */
-  readonly redirect: (forwards: readonly Forward[]) => void;
-  /** Appends a forward, and returns its port. Calls must not overlap. Rejects with `BuildError`. */
-  readonly add: (forward: Forward) => Promise<number>;
-}
-
 const relayProgram = path.join(import.meta.dirname, 'port-relay.ts');
 
-/** @throws BuildError if a port cannot be opened */
+/** `ports` has the port on this machine for each forward, in the same order. Throws `BuildError`. */
 export async function forwardPorts(
   network: Pick<PrivateHost, 'spawnInNetwork'>,
   first: readonly Forward[],
   logFile: string,
-): Promise<ForwardedPorts> {
+) {
   const forwards = [...first];
   const ports = forwards.map(({ port }) => port);
   let targets = forwards.map(targetOf);
@@ -74,13 +64,15 @@ export async function forwardPorts(
     await relay.stop();
     throw error;
   }
-  const redirect: ForwardedPorts['redirect'] = (next) => {
+  /** Takes the same forwards with other `hosts` or another `nodePort`. Open connections stay. */
+  const redirect = (next: readonly Forward[]): void => {
     const before = targets;
     targets = next.map(targetOf);
     for (const target of targets)
       if (!isDeepStrictEqual(target, before[target.id])) running?.send(target, () => {});
   };
-  const add: ForwardedPorts['add'] = async (forward) => {
+  /** Appends a forward, and returns its port. Calls must not overlap. Rejects with `BuildError`. */
+  const add = async (forward: Forward): Promise<number> => {
     const socket = await listen(forward);
     const { port } = socket.address() as net.AddressInfo;
     const target = targetOf(forward, forwards.length);

@@ -1,7 +1,6 @@
 /** Provides the programs of a local node: containerd and other tools from Debian, and Trivet's C programs. */
 
 import { globSync, lstatSync } from 'node:fs';
-import { opendir } from 'node:fs/promises';
 import path from 'node:path';
 import { addonNeeds } from '../../../runtime/components/needs.ts';
 import { type Cache, cached, cacheKey } from '../../base/cache/cache.ts';
@@ -18,7 +17,7 @@ import { resolvePackages } from '../../builder/packages/resolve.ts';
 import { placePublicAuthorities } from '../../builder/root/certificates.ts';
 import { addLibraries } from '../../builder/root/libraries.ts';
 import { placeNativePrograms } from '../../builder/root/native-programs.ts';
-import { placeCopy } from '../../builder/root/place.ts';
+import { placeCopy, placeTree } from '../../builder/root/place.ts';
 import { hostArchitecture } from '../../builder/tools/tools.ts';
 
 export interface NodePrograms extends NativePrograms {
@@ -80,17 +79,14 @@ export async function placeNodePrograms(
   root: string,
   { debian, native, pause }: NodePrograms,
 ): Promise<void> {
-  await placeTree(root, debian);
+  await linkTree(root, debian);
   await placeNativePrograms(root, native);
   await placeCopy(root, 'usr/lib/trivet/pause', pause);
 }
 
 /** Links or copies a result of the cache, because the cache may delete it while a cluster runs. */
-export async function placeTree(target: string, source: string): Promise<void> {
-  for await (const entry of await opendir(source, { recursive: true })) {
-    const file = path.join(entry.parentPath, entry.name);
-    if (!entry.isDirectory()) await placeCopy(target, path.relative(source, file), file, { shared: true });
-  }
+export function linkTree(target: string, source: string): Promise<void> {
+  return placeTree(target, source, { shared: true });
 }
 
 /** Fetches these packages for this machine's architecture, with their dependencies. */

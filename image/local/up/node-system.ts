@@ -12,7 +12,6 @@ import {
   type MadeImage,
   makeImages,
 } from '../../builder/containers/make-images.ts';
-import { packageFile } from '../../builder/packages/fetch.ts';
 import type { ImagePackages } from '../../builder/packages/lock.ts';
 import { warnAboutImagePackages } from '../../builder/packages/package-warnings.ts';
 import type { ImagePlan } from '../../builder/plan/plan.ts';
@@ -25,8 +24,8 @@ import { dnsSocketsProgram } from './dns-sockets.ts';
 import { listImageFolders } from './live-change.ts';
 import { placeMallocTrim } from './malloc-trim.ts';
 import {
+  linkTree,
   placeNodePrograms,
-  placeTree,
   provideAddonImages,
   provideNodePrograms,
   providePackages,
@@ -115,7 +114,6 @@ export async function makeNodeContent(
     warn,
     images: image.images,
     packages,
-    packageFile: (item) => packageFile(cache, item),
     pause,
     recipeDirectory,
     architecture: hostArchitecture,
@@ -138,7 +136,7 @@ async function placeImages(
     if (same) await run('cp', ['--archive', '--link', same.folder, path.join(directory, made.name)]);
     else await extractImage(made, directory);
   }
-  await placeTree(directory, await provideAddonImages(cache));
+  await linkTree(directory, await provideAddonImages(cache));
 }
 
 /** Build machines may forbid it. containerd must not try it there, or no pod would start. */

@@ -6,7 +6,7 @@ import { provideOperatorKey } from '../../../runtime/cluster/operator/operator-k
 import { openCache } from '../../base/cache/cache.ts';
 import { agentDirectory, type ClusterPlan, pathsOf, replacedSettings } from './cluster-plan.ts';
 import { newSecret } from './local-secret.ts';
-import { placeTree } from './node-programs.ts';
+import { linkTree } from './node-programs.ts';
 import { placeNodeSystem } from './node-system.ts';
 import { readLocalRecipe } from './read-local-recipe.ts';
 
@@ -17,12 +17,6 @@ export interface ClusterOptions
   readonly secret?: string;
   /** Called with a description of each step, before it begins. */
   readonly onStep?: (text: string) => void;
-}
-
-export interface PreparedCluster {
-  readonly plan: ClusterPlan;
-  /** The fields of the recipe that have no effect. */
-  readonly skipped: readonly string[];
 }
 
 /** Fields that only name or package an image. Nobody expects them to change a running cluster. */
@@ -45,14 +39,14 @@ const ofNodes = ['images', 'manifests', 'registries', 'certificates'];
 export async function prepareCluster(
   { recipeFile, onStep, ...options }: ClusterOptions,
   running?: string,
-): Promise<PreparedCluster> {
+): Promise<{ readonly plan: ClusterPlan; readonly skipped: readonly string[] }> {
   const cache = openCache();
   const recipe = await readLocalRecipe(cache, recipeFile, options.isApiOnly, onStep);
   const { agent, image, written } = recipe;
   const paths = pathsOf(options.directory);
   for (const directory of [paths.system, paths.hosts, paths.disks, paths.logs])
     mkdirSync(directory, { recursive: true });
-  await placeTree(path.join(paths.system, agentDirectory), agent);
+  await linkTree(path.join(paths.system, agentDirectory), agent);
   if (!options.isApiOnly) {
     if (running === undefined)
       onStep?.('Fetching the nodes’ programs. The first time, this downloads packages from Debian.');

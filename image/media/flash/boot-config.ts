@@ -3,13 +3,13 @@
 import { readSync, writeSync } from 'node:fs';
 import { open, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import type { ByteRange } from '../../../runtime/base/formats/fat/used.ts';
 import { BuildError } from '../../base/build-error.ts';
 import type { Cache } from '../../base/cache/cache.ts';
 import { temporaryDirectory } from '../../base/cache/temporary.ts';
 import { planRootFile } from '../../base/formats/fat/root-file.ts';
 import { pieces as piecesOfFile } from '../../builder/disk/write-disk.ts';
 import type { Piece } from './image-source.ts';
-import type { Range } from './ranges.ts';
 
 /** A file that a device looks for on its boot partition. */
 export interface BootFile {
@@ -31,7 +31,7 @@ export interface BootConfig {
  */
 export async function* withBootConfig(
   pieces: AsyncIterable<Piece>,
-  esp: Range,
+  esp: ByteRange,
   config: BootConfig,
 ): AsyncGenerator<Piece> {
   await using work = await temporaryDirectory(config.cache, 'flashing');

@@ -2,8 +2,7 @@
  * Checks a whole image file before anything is written: its length, its digest in SHA256SUMS, and its block
  * map.
  */
-import { createHash } from 'node:crypto';
-import { readFile } from 'node:fs/promises';
+import { createHash, hash } from 'node:crypto';
 import path from 'node:path';
 import { messageOf } from '../../../runtime/base/message-of.ts';
 import { hasMediumLabel } from '../../../runtime/machine/installer/medium.ts';
@@ -11,8 +10,9 @@ import { BuildError } from '../../base/build-error.ts';
 import { type BlockMap, decodeBmap, type MappedRange } from '../../base/formats/bmap/bmap.ts';
 import { parseSums, sumsName } from '../../builder/disk/sums.ts';
 import { sha256OfFile } from '../../builder/disk/write-disk.ts';
+import { readOptional } from '../inspect/image-file.ts';
 import type { ImageSource } from './image-source.ts';
-import { lengthByHeader, readImageTable, tableBytes } from './ranges.ts';
+import { lengthByHeader, readImageTable } from './ranges.ts';
 
 export interface CheckedImage {
   readonly imageBytes: number;
@@ -61,7 +61,8 @@ export function lengthByTable(start: Uint8Array, name: string): number {
   // xorriso writes a table with more entries than `readImageTable` reads.
   if (hasMediumLabel(start)) return lengthByHeader(start);
   try {
-    return readImageTable(start.subarray(0, tableBytes)).imageBytes;
+    readImageTable(start);
+    return lengthByHeader(start);
   } catch (cause) {
     const reason = messageOf(cause);
     throw new BuildError('not-an-image', `${name} is not a disk image: ${reason}.`, { cause });
@@ -85,8 +86,8 @@ export function checkLength(length: number, imageBytes: number, name: string): v
  * @returns false if there is no such file, or if it does not list the image.
  */
 async function checkSum(file: string): Promise<boolean> {
-  const text = await readBeside(path.join(path.dirname(file), sumsName));
-  const wanted = text === null ? undefined : parseSums(text).get(path.basename(file));
+  const text = await readOptional(path.join(path.dirname(file), sumsName));
+  const wanted = text === null ? undefined : parseSums(text.toString()).get(path.basename(file));
   if (wanted === undefined) return false;
   if ((await sha256OfFile(file)) === wanted) return true;
   throw damaged(
@@ -96,10 +97,10 @@ async function checkSum(file: string): Promise<boolean> {
 
 async function readMap(file: string): Promise<BlockMap | null> {
   const mapFile = `${file.replace(/\.zst$/, '')}.bmap`;
-  const text = await readBeside(mapFile);
+  const text = await readOptional(mapFile);
   if (text === null) return null;
   try {
-    return decodeBmap(text, (content) => createHash('sha256').update(content).digest('hex'));
+    return decodeBmap(text.toString(), (content) => hash('sha256', content));
   } catch (cause) {
     const reason = messageOf(cause);
     throw new BuildError(
@@ -112,13 +113,6 @@ async function readMap(file: string): Promise<BlockMap | null> {
   }
 }
 
-async function readBeside(file: string): Promise<string | null> {
-  return readFile(file, 'utf8').catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return null;
-    throw error;
-  });
-}
-
 /**
  * Returns a function that takes the image's pieces in order and compares each mapped range with its digest.
  */
@@ -128,19 +122,19 @@ function mapCheck(
   name: string,
 ): (at: number, bytes: Uint8Array) => void {
   let index = 0;
-  let hash = createHash('sha256');
+  let range = createHash('sha256');
   return (at, bytes) => {
     for (; index < ranges.length; index += 1) {
       const { firstBlock, lastBlock, sha256 } = ranges[index]!;
       const [from, to] = [firstBlock * blockSize, (lastBlock + 1) * blockSize];
       if (from >= at + bytes.length) return;
-      hash.update(bytes.subarray(Math.max(0, from - at), Math.max(0, to - at)));
+      range.update(bytes.subarray(Math.max(0, from - at), Math.max(0, to - at)));
       if (to > at + bytes.length) return;
-      if (hash.digest('hex') !== sha256)
+      if (range.digest('hex') !== sha256)
         throw damaged(
           `The image ${name} does not match its block map between bytes ${from} and ${to}. Fetch both again.`,
         );
-      hash = createHash('sha256');
+      range = createHash('sha256');
     }
   };
 }

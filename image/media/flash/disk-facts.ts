@@ -53,11 +53,8 @@ async function readBlock(name: string): Promise<BlockFacts | null> {
 }
 
 async function deviceOf(file: string): Promise<string | null> {
-  const number = await stat(file).then(
-    ({ dev }) => dev,
-    () => null,
-  );
-  if (number === null) return null;
+  const number = (await stat(file).catch(() => null))?.dev;
+  if (number === undefined) return null;
   // The encoding of makedev(3): twelve bits of the major number and twenty of the minor number, interleaved.
   const major = (number >>> 8) & 0xfff;
   const minor = (number & 0xff) | ((number >>> 12) & 0xfff00);

@@ -35,15 +35,10 @@ export interface MachineFacts {
   readonly pooled: readonly string[];
 }
 
-export interface Disk {
-  readonly name: string;
+export interface Disk
+  extends Pick<BlockFacts, 'name' | 'sizeBytes' | 'sectorBytes' | 'model' | 'isRemovable' | 'isReadOnly'> {
   readonly path: string;
-  readonly sizeBytes: number;
-  readonly sectorBytes: number;
-  readonly model: string;
   readonly bus: 'USB' | 'SD/MMC' | 'loop' | 'other';
-  readonly isRemovable: boolean;
-  readonly isReadOnly: boolean;
   /** Mount points of file systems on the disk, `swap`, or `btrfs`; sorted. */
   readonly uses: readonly string[];
   /** Open volumes (LUKS, LVM, RAID) on the disk. */

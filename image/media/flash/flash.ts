@@ -1,11 +1,13 @@
 /** Writes an image to a disk: reads its partition table, opens the disk, writes, and reads back. */
+
+import type { ByteRange } from '../../../runtime/base/formats/fat/used.ts';
 import { hasMediumLabel } from '../../../runtime/machine/installer/medium.ts';
 import { BuildError } from '../../base/build-error.ts';
 import type { BlockMap } from '../../base/formats/bmap/bmap.ts';
 import { type BootConfig, withBootConfig } from './boot-config.ts';
 import { lengthByTable } from './check-image.ts';
 import type { ImageSource, Piece } from './image-source.ts';
-import { imageRanges, type Range, readImageTable, sizeOf, tableBytes, zeroRanges } from './ranges.ts';
+import { imageRanges, readImageTable, sizeOf, zeroRanges } from './ranges.ts';
 import type { Target } from './target.ts';
 import { compareTarget, writeImage } from './write-image.ts';
 
@@ -44,7 +46,8 @@ export async function flashImage(options: FlashOptions): Promise<FlashResult> {
     const imageBytes = lengthByTable(start, options.source.name);
     const esp = options.config === null ? null : bootPartition(start, options.source.name);
     target = await openWithRoom(imageBytes, options);
-    return await writeAndCompare(withConfig(pieces, esp, options.config), target, imageBytes, esp, options);
+    const content = esp && options.config ? withBootConfig(pieces, esp, options.config) : pieces;
+    return await writeAndCompare(content, target, imageBytes, esp, options);
   } catch (error) {
     throw await explain(error, target, options);
   } finally {
@@ -57,7 +60,7 @@ async function writeAndCompare(
   pieces: AsyncIterable<Piece>,
   target: Target,
   imageBytes: number,
-  esp: Range | null,
+  esp: ByteRange | null,
   { map, source, signal, onProgress }: FlashOptions,
 ): Promise<FlashResult> {
   const ranges = imageRanges(imageBytes, map, esp === null ? [] : [esp]);
@@ -99,22 +102,13 @@ async function begin(
   return { start, pieces: pieces() };
 }
 
-function withConfig(
-  pieces: AsyncIterable<Piece>,
-  esp: Range | null,
-  config: BootConfig | null,
-): AsyncIterable<Piece> {
-  return esp === null || config === null ? pieces : withBootConfig(pieces, esp, config);
-}
-
-function bootPartition(start: Uint8Array, name: string): Range {
+function bootPartition(start: Uint8Array, name: string): ByteRange {
   if (hasMediumLabel(start))
     throw new BuildError(
       'usage',
       `${name} is an installer: add settings with "trivet prepare-installer", and flash the result without them.`,
     );
-  const { table } = readImageTable(start.subarray(0, tableBytes));
-  const esp = table.partitions.find((partition) => partition.name === 'esp');
+  const esp = readImageTable(start).partitions.find((partition) => partition.name === 'esp');
   if (esp === undefined)
     throw new BuildError(
       'not-an-image',

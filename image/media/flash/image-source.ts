@@ -6,6 +6,7 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { addAbortSignal, type Readable } from 'node:stream';
 import { isZstd, unpackZstd, zstdMagicBytes } from '../../../runtime/base/encoding/unpack-zstd.ts';
+import { inBlocks } from '../../../runtime/machine/updates/slot-writer.ts';
 import { BuildError } from '../../base/build-error.ts';
 
 export interface Piece {
@@ -99,21 +100,11 @@ function refuseOtherKinds(name: string, start: Buffer): void {
 
 /** Regroups the data into pieces of equal size, except the last one. */
 async function* regroup(chunks: AsyncIterable<Buffer>): AsyncGenerator<Piece> {
-  const buffer = Buffer.allocUnsafe(pieceSize);
   let at = 0;
-  let filled = 0;
-  for await (const chunk of chunks) {
-    for (let used = 0; used < chunk.length;) {
-      const count = chunk.copy(buffer, filled, used);
-      used += count;
-      filled += count;
-      if (filled < pieceSize) continue;
-      yield { at, bytes: buffer };
-      at += pieceSize;
-      filled = 0;
-    }
+  for await (const bytes of inBlocks(chunks, pieceSize)) {
+    yield { at, bytes };
+    at += bytes.length;
   }
-  if (filled > 0) yield { at, bytes: buffer.subarray(0, filled) };
 }
 
 function readFailure(name: string, cause: NodeJS.ErrnoException): BuildError {

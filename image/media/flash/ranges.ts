@@ -16,45 +16,32 @@
  *   unchanged: nothing refers to it, and flashing is not meant to erase a disk.
  */
 
-import { joinRanges } from '../../../runtime/base/formats/fat/used.ts';
+import { type ByteRange, joinRanges } from '../../../runtime/base/formats/fat/used.ts';
 import { decodeTable, type PartitionTable, primarySectors } from '../../../runtime/base/formats/gpt/gpt.ts';
 import { header, sectorSize } from '../../../runtime/base/formats/gpt/layout.ts';
 import { decodeRecord } from '../../../runtime/base/formats/struct.ts';
 import type { BlockMap } from '../../base/formats/bmap/bmap.ts';
 
-/** Bytes from `from` (inclusive) to `to` (exclusive). */
-export interface Range {
-  readonly from: number;
-  readonly to: number;
-}
-
-export interface ImageTable {
-  readonly table: PartitionTable;
-  /**
-   * The length of the image. It is derived from the position of the backup table, which is at the very end of
-   * the image.
-   */
-  readonly imageBytes: number;
-}
-
 const mebibyte = 2 ** 20;
 const headBytes = 16 * mebibyte;
 const endBytes = mebibyte;
 
-/** The number of bytes at the start of an image that `readImageTable` needs. */
-export const tableBytes = primarySectors * sectorSize;
-
 /** @throws Error with the reason if these bytes are not the start of a disk image. */
-export function readImageTable(start: Uint8Array): ImageTable {
-  return { table: decodeTable(start), imageBytes: lengthByHeader(start) };
+export function readImageTable(start: Uint8Array): PartitionTable {
+  return decodeTable(start.subarray(0, primarySectors * sectorSize));
 }
 
+/** Returns the length of the image, from the position of the backup table, which is at its very end. */
 export function lengthByHeader(start: Uint8Array): number {
   return (Number(decodeRecord(header, start, sectorSize).otherLba) + 1) * sectorSize;
 }
 
 /** The ranges of the image to write. `extra` is included even if the map leaves it out. */
-export function imageRanges(imageBytes: number, map: BlockMap | null, extra: readonly Range[] = []): Range[] {
+export function imageRanges(
+  imageBytes: number,
+  map: BlockMap | null,
+  extra: readonly ByteRange[] = [],
+): ByteRange[] {
   if (map === null) return [{ from: 0, to: imageBytes }];
   const mapped = map.ranges.map(({ firstBlock, lastBlock }) => ({
     from: firstBlock * map.blockSize,
@@ -64,19 +51,19 @@ export function imageRanges(imageBytes: number, map: BlockMap | null, extra: rea
 }
 
 /** The ranges after the image to fill with zeros. */
-export function zeroRanges(imageBytes: number, diskBytes: number): Range[] {
+export function zeroRanges(imageBytes: number, diskBytes: number): ByteRange[] {
   const head = { from: imageBytes, to: Math.min(imageBytes + headBytes, diskBytes) };
   const end = { from: Math.max(imageBytes, diskBytes - endBytes), to: diskBytes };
   return joinRanges([head, end]);
 }
 
 /** The parts of a piece that lie in the ranges. */
-export function cut(ranges: readonly Range[], piece: Range): Range[] {
+export function cut(ranges: readonly ByteRange[], piece: ByteRange): ByteRange[] {
   return ranges
     .map(({ from, to }) => ({ from: Math.max(from, piece.from), to: Math.min(to, piece.to) }))
     .filter(({ from, to }) => from < to);
 }
 
-export function sizeOf(ranges: readonly Range[]): number {
+export function sizeOf(ranges: readonly ByteRange[]): number {
   return ranges.reduce((sum, { from, to }) => sum + to - from, 0);
 }

@@ -2,16 +2,17 @@
  * Writes the pieces of an image to a target and reads them back. The start of the image, with the partition
  * table, is written last. So an incomplete disk has no partition table and does not boot.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
+import type { ByteRange } from '../../../runtime/base/formats/fat/used.ts';
 import { BuildError } from '../../base/build-error.ts';
 import { isZero } from '../../builder/disk/write-disk.ts';
 import { checkLength } from './check-image.ts';
 import type { Piece } from './image-source.ts';
-import { cut, type Range } from './ranges.ts';
+import { cut } from './ranges.ts';
 import { maxReadBytes, type Target } from './target.ts';
 
 /** A written part of the target, with the digest of its content. */
-export interface WrittenPart extends Range {
+export interface WrittenPart extends ByteRange {
   readonly sha256: string;
 }
 
@@ -21,21 +22,12 @@ export interface WriteOptions {
   readonly imageName: string;
   readonly imageBytes: number;
   /** The ranges of the image to write. */
-  readonly ranges: readonly Range[];
+  readonly ranges: readonly ByteRange[];
   /** The ranges after the image, which are filled with zeros before the image is written. */
-  readonly zeros: readonly Range[];
+  readonly zeros: readonly ByteRange[];
   readonly signal: AbortSignal;
   /** Called with the number of bytes that have been written, or skipped because they were already zero. */
   readonly onProgress: (doneBytes: number) => void;
-}
-
-export interface Written {
-  readonly parts: readonly WrittenPart[];
-  /**
-   * The number of bytes sent to the device. It is less than the size of the parts if the target already had
-   * zeros where the image has them.
-   */
-  readonly bytes: number;
 }
 
 /** The size of the units in which zeros are detected. */
@@ -46,13 +38,15 @@ const unitSize = 65_536;
  */
 const unsyncedBytes = 16 * 2 ** 20;
 /** The place of an old partition table, for disks with any sector size. */
-const oldTable: Range = { from: 0, to: 2 ** 20 };
+const oldTable: ByteRange = { from: 0, to: 2 ** 20 };
 
 /**
+ * Returns the written parts, and the number of bytes sent to the device. That number is less than the size
+ * of the parts if the target already had zeros where the image has them.
  * @throws BuildError `device`, or `damaged-input` if the image is too short or too long. If the signal
  * aborts, throws its reason.
  */
-export async function writeImage(pieces: AsyncIterable<Piece>, options: WriteOptions): Promise<Written> {
+export async function writeImage(pieces: AsyncIterable<Piece>, options: WriteOptions) {
   const writer = new Writer(options);
   await writer.makeZero({ ...oldTable, to: Math.min(oldTable.to, options.target.sizeBytes) });
   for (const range of options.zeros) await writer.putZeros(range);
@@ -93,7 +87,7 @@ class Writer {
     }
   }
 
-  async putZeros(range: Range): Promise<void> {
+  async putZeros(range: ByteRange): Promise<void> {
     for (let from = range.from; from < range.to; from += maxReadBytes) {
       this.#options.signal.throwIfAborted();
       const part = { from, to: Math.min(from + maxReadBytes, range.to) };
@@ -106,7 +100,7 @@ class Writer {
    * Writes zeros, but only where the target has other data. Reading flash memory is cheaper than writing it,
    * and most of a new card is zero.
    */
-  async makeZero({ from, to }: Range): Promise<void> {
+  async makeZero({ from, to }: ByteRange): Promise<void> {
     if (this.#options.target.isBlank) return;
     const found = Buffer.allocUnsafe(unitSize);
     for (let at = from; at < to; at += unitSize) {
@@ -142,17 +136,11 @@ class Writer {
     this.#unsynced = 0;
   }
 
-  #note({ from, to }: Range, content: Uint8Array): void {
-    this.parts.push({ from, to, sha256: createHash('sha256').update(content).digest('hex') });
+  #note({ from, to }: ByteRange, content: Uint8Array): void {
+    this.parts.push({ from, to, sha256: hash('sha256', content) });
     this.#done += to - from;
     this.#options.onProgress(this.#done);
   }
-}
-
-export interface CompareOptions {
-  readonly target: Target;
-  readonly signal: AbortSignal;
-  readonly onProgress: (doneBytes: number) => void;
 }
 
 /**
@@ -162,7 +150,7 @@ export interface CompareOptions {
  */
 export async function compareTarget(
   parts: readonly WrittenPart[],
-  options: CompareOptions,
+  options: Pick<WriteOptions, 'target' | 'signal' | 'onProgress'>,
 ): Promise<boolean> {
   const { target } = options;
   const reader = await target.reader();
@@ -170,10 +158,7 @@ export async function compareTarget(
     let done = 0;
     for (const { from, to, sha256 } of parts) {
       options.signal.throwIfAborted();
-      const found = createHash('sha256')
-        .update(await reader.read(from, to - from))
-        .digest('hex');
-      if (found !== sha256)
+      if (hash('sha256', await reader.read(from, to - from)) !== sha256)
         throw new BuildError(
           'device',
           `${target.path} does not return the data that was written between ${(from / 2 ** 20).toFixed(1)} and ${(to / 2 ** 20).toFixed(1)} MiB: it is worn out, or smaller than it claims. Use another one.`,

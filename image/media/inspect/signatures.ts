@@ -1,5 +1,4 @@
 /** Finds out who signed the files of an image. */
-import type { X509Certificate } from 'node:crypto';
 import path from 'node:path';
 import { sumsName } from '../../builder/disk/sums.ts';
 import { readProgramSignature } from '../../builder/signing/authenticode.ts';
@@ -34,8 +33,9 @@ export async function inspectKeys(image: ImageFile, boot: BootPartition | null):
   const db = boot?.enrolment ? readEnrolmentFile(boot.enrolment.db) : null;
   const publicKey = (await readOptional(path.join(image.directory, publicKeyFile)))?.toString() ?? null;
   const isDevelopment =
-    (db !== null && isSame(db, development.secureBoot.db.certificate)) ||
-    (db === null && publicKey === development.publicKeyPem);
+    db === null
+      ? publicKey === development.publicKeyPem
+      : db.raw.equals(development.secureBoot.db.certificate.raw);
   return {
     kind: db === null && publicKey === null ? null : isDevelopment ? 'development' : 'operator',
     secureBootFingerprint: db === null ? null : fingerprintOf(db),
@@ -73,8 +73,4 @@ function inspectProgram(file: string, content: Uint8Array): InspectedSignature {
     // The signature is damaged. `trivet verify` says how.
     return nobody;
   }
-}
-
-export function isSame(a: X509Certificate, b: X509Certificate): boolean {
-  return a.raw.equals(b.raw);
 }

@@ -1,20 +1,17 @@
 /** Finds the first difference between two disk images: the partition, the file in it, and the byte. */
 import { mkdir, open, readFile, readlink } from 'node:fs/promises';
 import path from 'node:path';
-import type { PartitionTable } from '../../../runtime/base/formats/gpt/gpt.ts';
 import { sectorSize } from '../../../runtime/base/formats/gpt/layout.ts';
-import { copyRange } from '../../builder/disk/copy-range.ts';
+import { copyRange } from '../../builder/disk/write-disk.ts';
 import { listTree } from '../../builder/root/select.ts';
-import { runTool, type Tools } from '../../builder/tools/tools.ts';
+import { runTool } from '../../builder/tools/tools.ts';
 import { readBootPartition } from '../inspect/boot-partition.ts';
+import type { ContentOptions } from './content-checks.ts';
 
-export interface ComparisonOptions {
+export interface ComparisonOptions extends Pick<ContentOptions, 'table' | 'tools' | 'workDirectory'> {
+  /** `table` is that of this image. */
   readonly first: string;
   readonly second: string;
-  /** The partition table of the first image. */
-  readonly table: PartitionTable;
-  readonly tools: Tools;
-  readonly workDirectory: string;
 }
 
 const pieceSize = 4 * 1024 * 1024;

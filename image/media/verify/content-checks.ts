@@ -6,20 +6,23 @@ import type { X509Certificate } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { PartitionTable } from '../../../runtime/base/formats/gpt/gpt.ts';
+import { primarySectors } from '../../../runtime/base/formats/gpt/gpt.ts';
 import { sectorSize } from '../../../runtime/base/formats/gpt/layout.ts';
+import { orNull } from '../../../runtime/base/or-null.ts';
 import { decodeSelection } from '../../../runtime/machine/updates/pi-firmware/slot-selection.ts';
 import { unpackKernel } from '../../../runtime/machine/updates/pi-firmware/unpack-kernel.ts';
 import { BuildError } from '../../base/build-error.ts';
+import { listsLoader } from '../../builder/boot/loader-digests.ts';
 import { isForPiFirmware } from '../../builder/boot/volume-label.ts';
-import { copyRange } from '../../builder/disk/copy-range.ts';
+import { alignmentSectors } from '../../builder/disk/partitions.ts';
+import { copyRange } from '../../builder/disk/write-disk.ts';
 import { readProgramSignature } from '../../builder/signing/authenticode.ts';
 import { damagedEnrolmentFiles, enrolmentNames, readEnrolmentFile } from '../../builder/signing/enrolment.ts';
 import { readCertificate } from '../../builder/signing/key-files.ts';
 import { runTool, type Tools } from '../../builder/tools/tools.ts';
-import { type BootPartition, readBootPartition } from '../inspect/boot-partition.ts';
-import { type ImageFile, readOptional } from '../inspect/image-file.ts';
+import { type BootPartition, firstKernelImage, readBootPartition } from '../inspect/boot-partition.ts';
+import { type ImageFile, readOptional, readSectors } from '../inspect/image-file.ts';
 import { readKernelImage } from '../inspect/inspect.ts';
-import { checkBiosLoader } from './bios-check.ts';
 import { checkDescription } from './description-check.ts';
 import { expectedCertificate, type KeySource } from './expected-keys.ts';
 import { type CheckResult, failed, fetchAgain, passed, runCheck } from './result.ts';
@@ -159,11 +162,7 @@ function programProblem(content: Uint8Array, expected: X509Certificate): string 
 
 function rootHashOf(boot: BootPartition): string | null {
   const program = boot.programs.find(({ path: file }) => file.endsWith('/trivet-a.efi'));
-  try {
-    return program === undefined ? null : readKernelImage(program.path, program.content).rootHash;
-  } catch {
-    return null;
-  }
+  return program === undefined ? null : orNull(() => readKernelImage(program.path, program.content).rootHash);
 }
 
 async function checkHashTree(options: ContentOptions, rootHash: string | null): Promise<CheckResult> {
@@ -214,4 +213,17 @@ export function checkFirmwareFiles(directory: string): Promise<CheckResult> {
         return failed(name, `trivet/a/${file} differs from the signed kernel image`, fetchAgain);
     return passed(name, 'kernel, initrd and command line equal those in the signed kernel image');
   });
+}
+
+/** Checks the code that a BIOS would run. */
+async function checkBiosLoader(
+  image: ImageFile,
+  bootCode: Uint8Array,
+  { programs }: BootPartition,
+): Promise<CheckResult> {
+  const name = 'BIOS loader';
+  const core = await readSectors(image, primarySectors, alignmentSectors - primarySectors);
+  return [bootCode, core].every((part) => listsLoader(firstKernelImage(programs), part))
+    ? passed(name, 'it has the digests that the signed kernel image lists')
+    : failed(name, 'it is not the one that the signed kernel image lists', fetchAgain);
 }

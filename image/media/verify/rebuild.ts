@@ -4,13 +4,13 @@
  * has the same bytes, the image was made from exactly these sources.
  */
 
-import { access, mkdir, readFile } from 'node:fs/promises';
+import { existsSync, readFileSync } from 'node:fs';
+import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
-import type { PartitionTable } from '../../../runtime/base/formats/gpt/gpt.ts';
+import { orNull } from '../../../runtime/base/or-null.ts';
 import { decodeCopies } from '../../../runtime/machine/updates/copies/copy-format.ts';
 import { decodeHead } from '../../../runtime/machine/updates/format.ts';
 import type { SignedDocument } from '../../../runtime/machine/updates/source/signed-document.ts';
-import type { Cache } from '../../base/cache/cache.ts';
 import type { Progress } from '../../base/progress.ts';
 import { buildImage } from '../../builder/build.ts';
 import { sha256OfFile } from '../../builder/disk/write-disk.ts';
@@ -19,26 +19,18 @@ import { publicKeyFile, readPublicKey } from '../../builder/signing/key-files.ts
 import { reuseSignatures } from '../../builder/signing/reuse-signatures.ts';
 import { signatureName } from '../../builder/signing/sign-sums.ts';
 import type { Signer } from '../../builder/signing/signer.ts';
-import type { Tools } from '../../builder/tools/tools.ts';
 import type { BootPartition } from '../inspect/boot-partition.ts';
 import { type ImageFile, pathBesideImage, readOptional } from '../inspect/image-file.ts';
 import { inspectKeys } from '../inspect/signatures.ts';
 import { describeDifference } from './compare.ts';
+import type { CheckedContent, ContentOptions } from './content-checks.ts';
 import { readDescription } from './description-check.ts';
 import { type CheckResult, failed, fetchAgain, passed, runCheck } from './result.ts';
 
-export interface RebuildOptions {
-  readonly image: ImageFile;
-  readonly table: PartitionTable;
-  readonly tools: Tools;
-  readonly cache: Cache;
+export interface RebuildOptions extends ContentOptions, Pick<CheckedContent, 'boot' | 'rootFile'> {
   readonly progress: Progress;
-  readonly boot: BootPartition | null;
-  /** The file with the root file system. */
-  readonly rootFile: string;
   /** Whether all earlier checks have passed. */
   readonly isSound: boolean;
-  readonly workDirectory: string;
 }
 
 const name = 'rebuild';
@@ -50,13 +42,9 @@ export async function checkRebuild(options: RebuildOptions): Promise<CheckResult
   }
   const recipeFile = pathBesideImage(image, '.recipe.yaml');
   const lockFile = pathBesideImage(image, '.lock.json');
-  for (const file of [recipeFile, lockFile]) {
-    const isThere = await access(file).then(
-      () => true,
-      () => false,
-    );
-    if (!isThere) return failed(name, `there is no ${file}`, "copy it from the build's output directory");
-  }
+  for (const file of [recipeFile, lockFile])
+    if (!existsSync(file))
+      return failed(name, `there is no ${file}`, "copy it from the build's output directory");
   const signer = await takeSigner(options, options.boot);
   return runCheck(name, async () => {
     const outputDirectory = path.join(options.workDirectory, 'image');
@@ -78,7 +66,7 @@ export async function checkRebuild(options: RebuildOptions): Promise<CheckResult
       return passed(name, `recipe and lock file give the same ${image.sizeBytes} bytes: sha256 ${digest}`);
     }
     const difference = await describeDifference({ ...options, first: image.rawFile, second: rebuilt });
-    return failed(name, `the rebuilt image differs: ${difference}`, await adviceFor(image, report.commit));
+    return failed(name, `the rebuilt image differs: ${difference}`, adviceFor(image, report.commit));
   });
 }
 
@@ -86,24 +74,15 @@ export async function checkRebuild(options: RebuildOptions): Promise<CheckResult
  * Returns the advice to show if the rebuilt image differs. The executable contains the id of the commit from
  * which it was built, so a different commit produces a different image.
  */
-async function adviceFor(image: ImageFile, commit: string): Promise<string> {
-  const made = await commitOfReport(path.join(image.directory, 'build.json'));
+function adviceFor(image: ImageFile, commit: string): string {
+  // The report is not signed, so it is used only for a hint.
+  const report = path.join(image.directory, 'build.json');
+  const made =
+    orNull(() => (JSON.parse(readFileSync(report, 'utf8')) as Partial<BuildReport>).commit) ?? null;
   if (made !== null && made !== commit) {
     return `the image was built with commit ${made} of Trivet, but this is ${commit}: check out ${made}`;
   }
   return 'check out the commit of Trivet that built the image; if the result still differs, the image was not built from these sources';
-}
-
-/**
- * Returns null when the report is missing or unreadable. The report is not signed, so it is used only for a
- * hint.
- */
-async function commitOfReport(file: string): Promise<string | null> {
-  try {
-    return (JSON.parse(await readFile(file, 'utf8')) as Partial<BuildReport>).commit ?? null;
-  } catch {
-    return null;
-  }
 }
 
 async function takeSigner({ image, tools, rootFile }: RebuildOptions, boot: BootPartition): Promise<Signer> {
@@ -123,9 +102,5 @@ async function takeSigner({ image, tools, rootFile }: RebuildOptions, boot: Boot
 
 /** Returns none for a damaged file. The rebuilt boot partition then differs. */
 function signaturesOfCopies(copies: Buffer | null): readonly Uint8Array[] {
-  try {
-    return decodeCopies(String(copies)).map(({ head }) => decodeHead(head).signature);
-  } catch {
-    return [];
-  }
+  return orNull(() => decodeCopies(String(copies)).map(({ head }) => decodeHead(head).signature)) ?? [];
 }

@@ -10,20 +10,15 @@ import { sectorSize } from '../../../runtime/base/formats/gpt/layout.ts';
 import { type ImageFile, readPrimaryTable, readSectors } from '../inspect/image-file.ts';
 import { type CheckResult, failed, fetchAgain, passed } from './result.ts';
 
-export interface CheckedTable {
-  readonly result: CheckResult;
-  /** The primary table, or the backup if the primary is damaged. Null when both are damaged. */
-  readonly table: PartitionTable | null;
-}
-
 const name = 'partition table';
 
 /** Reads both tables and compares them with what we would write, so that every byte is checked. */
-export async function checkTable(image: ImageFile): Promise<CheckedTable> {
+export async function checkTable(image: ImageFile) {
   const primary = await readPrimaryTable(image);
   const backup = await readSectors(image, -backupSectors, backupSectors);
   const first = decode(primary);
   const last = decode(asPrimary(backup, primary));
+  // Take the backup if the primary table is damaged.
   const table = typeof first === 'string' ? (typeof last === 'string' ? null : last) : first;
   if (table === null) {
     return {

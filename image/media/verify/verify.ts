@@ -59,22 +59,12 @@ export async function verifyImage(options: VerifyOptions): Promise<readonly Chec
   if (lock !== null && options.inputsDirectory !== undefined && results.every((one) => one.ok))
     await importInputs(lock, cache, options.inputsDirectory);
   const tools = await toolsFor(cache, lock);
-  const content = await checkContent({ image, table, tools, keys, workDirectory: work.directory });
+  const context = { image, table, tools, keys, workDirectory: work.directory };
+  const content = await checkContent(context);
   add(...content.results);
   if (!options.rebuild) return results;
   const isSound = results.every((one) => one.ok);
-  add(
-    await checkRebuild({
-      image,
-      table,
-      tools,
-      cache,
-      progress,
-      boot: content.boot,
-      rootFile: content.rootFile,
-      isSound,
-      workDirectory: path.join(work.directory, 'rebuild'),
-    }),
-  );
+  const workDirectory = path.join(work.directory, 'rebuild');
+  add(await checkRebuild({ ...context, ...content, progress, isSound, workDirectory }));
   return results;
 }

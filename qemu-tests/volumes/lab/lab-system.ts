@@ -14,7 +14,7 @@ import { provideAgent } from '../../../image/local/up/agent-bundles.ts';
 import { unitEnvironment } from '../../../image/local/up/agent-environment.ts';
 import { agentDirectory } from '../../../image/local/up/cluster-plan.ts';
 import { commands } from '../../../image/local/up/local-node.ts';
-import { placeTree } from '../../../image/local/up/node-programs.ts';
+import { linkTree } from '../../../image/local/up/node-programs.ts';
 import { localVariables } from '../../../runtime/base/local-node.ts';
 
 const guest = path.join(import.meta.dirname, 'guest');
@@ -39,7 +39,7 @@ export async function placeLabSystem(system: string): Promise<void> {
   const debian = await debianFiles('user-mode-linux', 'drbd-utils', 'e2fsprogs', 'kmod');
   for (const file of programs) await placeCopy(system, file, path.join(debian, file), { shared: true });
   await addLibraries(system, programs, [debian], hostArchitecture);
-  await placeTree(path.join(system, 'usr/lib/modules'), path.join(debian, 'usr/lib/uml/modules'));
+  await linkTree(path.join(system, 'usr/lib/modules'), path.join(debian, 'usr/lib/uml/modules'));
   await placeLink(system, 'usr/sbin/modprobe', '../bin/kmod');
   await placeCopy(system, 'usr/share/factory/etc/mke2fs.conf', path.join(debian, 'etc/mke2fs.conf'));
   await placeText(
@@ -82,7 +82,7 @@ export async function compileWriter(output: string): Promise<void> {
 /** Replaces the agent and the helper with those of this checkout. */
 export async function replaceCode(system: string): Promise<void> {
   const cache = openCache();
-  await placeTree(path.join(system, agentDirectory), await provideAgent(cache));
+  await linkTree(path.join(system, agentDirectory), await provideAgent(cache));
   await placeNativePrograms(system, (await buildNative({ cache, architecture: hostArchitecture })).native);
   await placeCommands(system);
 }

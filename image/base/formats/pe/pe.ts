@@ -18,13 +18,6 @@ export interface Section {
   readonly rawSize: number;
 }
 
-interface Headers {
-  readonly sectionCountAt: number;
-  readonly optionalAt: number;
-  readonly sectionsAt: number;
-  readonly sections: readonly Section[];
-}
-
 /** @throws Error when the file is not a 64-bit PE executable. */
 export function readSections(executable: Uint8Array): readonly Section[] {
   return readHeaders(executable).sections;
@@ -101,7 +94,7 @@ function encodeSectionHeader(section: Section): Uint8Array {
   });
 }
 
-function readHeaders(executable: Uint8Array): Headers {
+function readHeaders(executable: Uint8Array) {
   const { peOffset } = decodeRecord(layout.peOffsetField, executable);
   const coff = decodeRecord(layout.coffHeader, executable, peOffset);
   if (Buffer.from(coff.signature).toString('latin1') !== 'PE\0\0')

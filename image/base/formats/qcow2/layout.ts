@@ -9,24 +9,17 @@ export const refcountOrder = 4;
 export const refcountsPerBlock = clusterSize / 2;
 export const headerSize = 104;
 
+/** The other fields stay zero: no backing file, no encryption, no snapshots and no features. */
 export const header = {
   magic: { offset: 0, type: 'bytes4' },
   version: { offset: 4, type: 'u32' },
-  backingFileOffset: { offset: 8, type: 'u64' },
-  backingFileSize: { offset: 16, type: 'u32' },
   clusterBits: { offset: 20, type: 'u32' },
   /** The size of the guest's disk in bytes. */
   virtualSize: { offset: 24, type: 'u64' },
-  encryption: { offset: 32, type: 'u32' },
   l1Entries: { offset: 36, type: 'u32' },
   l1Offset: { offset: 40, type: 'u64' },
   refcountTableOffset: { offset: 48, type: 'u64' },
   refcountTableClusters: { offset: 56, type: 'u32' },
-  snapshots: { offset: 60, type: 'u32' },
-  snapshotsOffset: { offset: 64, type: 'u64' },
-  incompatibleFeatures: { offset: 72, type: 'u64' },
-  compatibleFeatures: { offset: 80, type: 'u64' },
-  autoclearFeatures: { offset: 88, type: 'u64' },
   refcountOrder: { offset: 96, type: 'u32' },
   headerSize: { offset: 100, type: 'u32' },
 } as const satisfies Layout;

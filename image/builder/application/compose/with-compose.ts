@@ -7,7 +7,7 @@ import type { Architecture } from '../../../base/architecture.ts';
 import type { RecipeCompose } from '../../recipe/compose-schema.ts';
 import type { RecipeImage } from '../../recipe/images-schema.ts';
 import type { LocatedRecipe } from '../../recipe/parse.ts';
-import { siteOfRecipe } from '../consistency/site-of-recipe.ts';
+import { siteOfRecipe } from '../consistency/application.ts';
 import type { ApplicationContext } from '../context.ts';
 import type { ComposeSummary } from './convert/summary.ts';
 import { neededAddons, siteOf } from './needed-addons.ts';

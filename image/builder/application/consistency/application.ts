@@ -3,6 +3,7 @@ import type { ParsedManifest } from '../../../../runtime/components/manifests/re
 import type { AddonName } from '../../../../runtime/config/addons/list.ts';
 import { nearestWord } from '../../../../runtime/config/did-you-mean.ts';
 import { listAt, stringAt, stringsAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
+import type { Recipe } from '../../recipe/schema.ts';
 import { type PodTemplate, podTemplateOf } from './pod-templates.ts';
 
 /** The facts about the site. A fleet does not know the image, so it leaves most fields out. */
@@ -161,4 +162,16 @@ function writableBy(role: ParsedManifest): readonly string[] {
 function stringsIn(value: unknown): readonly string[] {
   if (typeof value === 'string') return [value];
   return typeof value === 'object' && value !== null ? Object.values(value).flatMap(stringsIn) : [];
+}
+
+/** Describes the site that a recipe makes. */
+export function siteOfRecipe(recipe: Recipe): Site {
+  const isOff: Site['isOff'] = (name) => !recipe.addons[name]?.enabled;
+  return {
+    isOff,
+    isPartial: !isOff('fleet') || (recipe.agent.manifests?.sources ?? []).length > 0,
+    expectedNodes: recipe.cluster?.expect,
+    files: recipe.files.map(({ path }) => path),
+    hasPackages: recipe.packages.length > 0,
+  };
 }

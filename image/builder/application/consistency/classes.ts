@@ -1,5 +1,5 @@
 /**
- * Finds the classes that do not exist, or whose addon is off. `../unused-objects.ts` has the API's own
+ * Finds the classes that do not exist, or whose addon is off. `../check-manifests.ts` has the API's own
  * warnings about Ingresses and LoadBalancer Services. Pure.
  */
 import { className, controllerName } from '../../../../runtime/components/ingress-api/classes.ts';

@@ -2,10 +2,9 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { BuildError } from '../../../base/build-error.ts';
-import { openApt, updateLists } from '../../packages/apt.ts';
 import { fetchPackages } from '../../packages/fetch.ts';
 import type { Package } from '../../packages/package.ts';
-import { resolvePackages } from '../../packages/resolve.ts';
+import { resolveRequest } from '../../packages/request.ts';
 import { unpackPackages } from '../../packages/unpack.ts';
 import { hostArchitecture } from '../../tools/tools.ts';
 import { type ApplicationContext, notLocked } from '../context.ts';
@@ -53,8 +52,10 @@ export async function openKustomize(context: ApplicationContext): Promise<Kustom
   return { packages, build };
 }
 
-async function newestPackages({ cache, offline }: ApplicationContext): Promise<readonly Package[]> {
-  const apt = await openApt(cache, hostArchitecture.debian);
-  await updateLists(apt, offline);
-  return resolvePackages(apt, cache, ['kustomize', 'libc6']);
+function newestPackages({ cache, offline }: ApplicationContext): Promise<readonly Package[]> {
+  return resolveRequest(
+    cache,
+    { architecture: hostArchitecture.debian, names: ['kustomize', 'libc6'] },
+    offline,
+  );
 }

@@ -6,9 +6,9 @@
 import { chmod, copyFile, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { Architecture } from '../../../base/architecture.ts';
-import type { Cache } from '../../../base/cache/cache.ts';
 import { temporaryDirectory } from '../../../base/cache/temporary.ts';
 import { extractAddonImages } from '../../containers/addon-images.ts';
+import type { BuildContext } from '../../context.ts';
 import { openApt, updateLists } from '../../packages/apt.ts';
 import { enginePackages } from '../../packages/base-packages.ts';
 import { fetchPackages } from '../../packages/fetch.ts';
@@ -20,9 +20,7 @@ import { placeDirectory } from '../../root/place.ts';
 import { writeArchive } from '../write-archive.ts';
 import { relocateLoader, relocateProgram } from './relocate.ts';
 
-export interface EngineArchiveOptions {
-  readonly architecture: Architecture;
-  readonly cache: Cache;
+export interface EngineArchiveOptions extends Pick<BuildContext, 'architecture' | 'cache'> {
   /** The archive's path; a `.tar.gz`, because every system can open it. */
   readonly output: string;
 }
@@ -54,17 +52,13 @@ export async function writeEngineArchive(options: EngineArchiveOptions): Promise
   await placeEngine(tree, packageTree, architecture);
   await addCopyrights(tree, [{ tree: packageTree, packages: found.map(({ name }) => name) }]);
   await extractAddonImages({ cache, architecture }, apt, path.join(tree, 'images'));
-  const description = { architecture: nodeNames[architecture.name], packages: versionsOf(found) };
+  const named = found.filter(({ name }) => enginePackages.includes(name));
+  const packages = Object.fromEntries(named.map(({ name, version }) => [name, version]));
+  const description = { architecture: nodeNames[architecture.name], packages };
   await writeFile(path.join(tree, 'engine.json'), `${JSON.stringify(description, null, 2)}\n`);
   // `trivet install` reads the description before it unpacks the archive.
   const rest = (await readdir(tree)).filter((name) => name !== 'engine.json').sort();
   await writeArchive(output, tree, ['engine.json', ...rest]);
-}
-
-function versionsOf(found: readonly { readonly name: string; readonly version: string }[]): unknown {
-  return Object.fromEntries(
-    found.filter(({ name }) => enginePackages.includes(name)).map(({ name, version }) => [name, version]),
-  );
 }
 
 /** Creates `bin`, `lib` and `ld`, the dynamic loader. */
@@ -85,16 +79,11 @@ export async function placeEngine(
     await writeFile(file, relocateProgram(await readFile(file), name));
     await chmod(file, 0o755);
   }
-  const libraries = path.join(tree, 'usr/lib', architecture.multiarch);
-  const loader = path.join(
-    packageTree,
-    'usr/lib',
-    architecture.multiarch,
-    path.basename(architecture.loader),
-  );
+  const libraries = path.join('usr/lib', architecture.multiarch);
+  const loader = path.join(packageTree, libraries, path.basename(architecture.loader));
   await writeFile(path.join(tree, 'ld'), relocateLoader(await readFile(loader), architecture));
   await chmod(path.join(tree, 'ld'), 0o755);
-  await rename(libraries, path.join(tree, 'lib'));
+  await rename(path.join(tree, libraries), path.join(tree, 'lib'));
   const rest = await readdir(path.join(tree, 'usr/lib'));
   if (rest.length > 0) throw new Error(`The libraries are in unexpected directories: ${rest.join(', ')}`);
   await rm(path.join(tree, 'usr/lib'), { recursive: true });

@@ -44,13 +44,13 @@ export async function collectNotices(options: CollectOptions): Promise<Notices> 
   const others = otherPackages.map(([name, requiredBy]) =>
     findPackage(requiredBy === '' ? checkout : findPackage(checkout, requiredBy), name),
   );
-  const directories = new Map<string, string>();
-  for (const directory of [...packageDirectoriesOf(options.bundledFiles), ...others]) {
-    directories.set(await identityOf(directory), directory);
-  }
+  const found = await Promise.all(
+    [...packageDirectoriesOf(options.bundledFiles), ...others].map(readPackage),
+  );
   const components = [
     await readOwn(options),
-    ...(await Promise.all([...directories.values()].map(readPackage))),
+    // A package that is installed in two directories is listed once.
+    ...new Map(found.map((one) => [`${one.name} ${one.version}`, one])).values(),
     ...readNodeParts(
       await readFile(path.join(options.node.directory, 'LICENSE'), 'utf8'),
       options.node.version,
@@ -61,14 +61,6 @@ export async function collectNotices(options: CollectOptions): Promise<Notices> 
   ];
   acceptComponents(components);
   return joinNotices(components);
-}
-
-/**
- * Returns a key of name and version, so that a package that is installed in two directories is listed once.
- */
-async function identityOf(directory: string): Promise<string> {
-  const manifest = JSON.parse(await readFile(path.join(directory, 'package.json'), 'utf8')) as Component;
-  return `${manifest.name} ${manifest.version}`;
 }
 
 async function readOwn({ checkout, version }: CollectOptions): Promise<Component> {

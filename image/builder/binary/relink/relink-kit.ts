@@ -6,16 +6,13 @@
 import { chmod, copyFile, cp, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { build } from 'esbuild';
-import type { Architecture } from '../../../base/architecture.ts';
-import type { Cache } from '../../../base/cache/cache.ts';
 import { temporaryDirectory } from '../../../base/cache/temporary.ts';
+import type { BuildContext } from '../../context.ts';
 import type { Executable } from '../binary.ts';
 import { writeArchive } from '../write-archive.ts';
 
-export interface RelinkKitOptions {
-  readonly architecture: Architecture;
+export interface RelinkKitOptions extends Pick<BuildContext, 'architecture' | 'cache'> {
   readonly executable: Executable;
-  readonly cache: Cache;
   /** The archive's path; a `.tar.gz`, because every system can open it. */
   readonly output: string;
 }

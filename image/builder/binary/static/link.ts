@@ -7,9 +7,9 @@
 import { hash } from 'node:crypto';
 import { copyFile, mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import type { Architecture } from '../../../base/architecture.ts';
-import { type Cache, cached, cacheKey } from '../../../base/cache/cache.ts';
+import { cached, cacheKey } from '../../../base/cache/cache.ts';
 import { buildEnvironment, run } from '../../../base/process/run.ts';
+import type { BuildContext } from '../../context.ts';
 import {
   nodeSymbolsScript,
   relocationsAssembly,
@@ -18,27 +18,18 @@ import {
   wantedSymbols,
 } from './generate.ts';
 import { linkedAddress, type NodeFacts } from './node-facts.ts';
-import type { Toolchain } from './toolchain.ts';
 
-export interface LinkOptions {
-  readonly cache: Cache;
-  readonly architecture: Architecture;
+export interface LinkOptions extends Pick<BuildContext, 'cache' | 'architecture' | 'toolchain'> {
   readonly facts: NodeFacts;
-  readonly toolchain: Toolchain;
   /** The directory made by compileSqlite. */
   readonly sqliteObjects: string;
-}
-
-export interface LinkedPart {
-  readonly file: string;
-  /** The directory with the objects of the glue and of SQLite, and with `link.sh`, which links them again. */
-  readonly objects: string;
 }
 
 const glueDirectory = path.join(import.meta.dirname, 'glue');
 const glueFlags = ['-O2', '-std=gnu23', '-fno-pie', '-Wall', '-Wextra', '-Werror', '-ffunction-sections'];
 
-export async function linkBesideNode(options: LinkOptions): Promise<LinkedPart> {
+/** `objects` has the object files of the glue and of SQLite, and `link.sh`, which links them again. */
+export async function linkBesideNode(options: LinkOptions) {
   const { facts, architecture, toolchain } = options;
   const generated = {
     'relocations.S': relocationsAssembly(facts),

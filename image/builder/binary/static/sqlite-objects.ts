@@ -4,20 +4,16 @@
  */
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import type { Architecture } from '../../../base/architecture.ts';
 import { BuildError } from '../../../base/build-error.ts';
-import { type Cache, cached, cacheKey } from '../../../base/cache/cache.ts';
+import { cached, cacheKey } from '../../../base/cache/cache.ts';
 import { buildEnvironment, run } from '../../../base/process/run.ts';
+import type { BuildContext } from '../../context.ts';
 import { lockedPackage } from '../locked-package.ts';
 import type { NodePackage } from '../node-package.ts';
-import type { Toolchain } from './toolchain.ts';
 
-export interface SqliteOptions {
-  readonly checkout: string;
-  readonly cache: Cache;
-  readonly architecture: Architecture;
+export interface SqliteOptions
+  extends Pick<BuildContext, 'checkout' | 'cache' | 'architecture' | 'toolchain'> {
   readonly node: NodePackage;
-  readonly toolchain: Toolchain;
 }
 
 /**

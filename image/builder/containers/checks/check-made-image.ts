@@ -2,9 +2,9 @@
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import type { Architecture } from '../../../base/architecture.ts';
 import { applyArchive } from '../../../base/file-tree/apply-archive.ts';
 import { newDirectory } from '../../../base/file-tree/file-tree.ts';
+import type { BuildContext } from '../../context.ts';
 import type { Package } from '../../packages/package.ts';
 import { debianPackagesOf, type RecipeImage } from '../../recipe/images-schema.ts';
 import { checkNodeVersion } from '../node/check-packages.ts';
@@ -15,12 +15,10 @@ import { imageFiles, type RunSettings } from '../write-image.ts';
 import { checkCommand } from './check-command.ts';
 import type { Finding } from './findings.ts';
 
-export interface MadeOptions {
+export interface MadeOptions extends Pick<BuildContext, 'architecture' | 'recipeDirectory'> {
   /** The directory with the files of `writeImage`. It is read each time, so a cached image is checked too. */
   readonly directory: string;
-  readonly architecture: Architecture;
   readonly packages: readonly Package[];
-  readonly recipeDirectory: string;
 }
 
 export async function checkMadeImage(image: RecipeImage, options: MadeOptions): Promise<readonly Finding[]> {

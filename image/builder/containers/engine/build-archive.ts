@@ -18,20 +18,12 @@ import { type EngineJob, runEngine } from './run-engine.ts';
 
 const removedFile = 'removed.json';
 
-export interface BuiltArchive {
-  /** A path in the cache. */
-  readonly archive: string;
-  readonly digest: string;
-  /** The logins of the context whose copies were removed from the image. */
-  readonly removed: readonly string[];
-}
-
-/** The engine runs each time, with its own cache. */
+/** Returns an archive in the cache. The engine runs each time, with its own cache. */
 export async function buildArchive(
   job: Omit<EngineJob, 'workDirectory' | 'hidden'>,
   context: PrivateContext,
   cache: Cache,
-): Promise<BuiltArchive> {
+) {
   await using work = await temporaryDirectory(cache, 'building');
   const { name, architecture } = job;
   const file = await runEngine({ ...job, hidden: context.hidden, workDirectory: work.directory });
@@ -48,7 +40,8 @@ export async function buildArchive(
     await packLayout(output, path.join(result, name));
   });
   const archive = path.join(directory, (await readdir(directory)).find((one) => one !== removedFile)!);
-  const removed = JSON.parse(await readFile(path.join(directory, removedFile), 'utf8'));
+  // The logins of the context whose copies were removed from the image.
+  const removed: readonly string[] = JSON.parse(await readFile(path.join(directory, removedFile), 'utf8'));
   return { archive, digest: await archiveDigest(archive), removed };
 }
 

@@ -26,8 +26,6 @@ export interface EngineJob {
   readonly onOutput?: ((line: string) => void) | undefined;
 }
 
-type Environment = Readonly<Record<string, string>>;
-
 /** In the order of preference. Without Docker's format, Podman and Buildah drop HEALTHCHECK. */
 const engines = [
   { program: 'docker', options: [], save: (tag: string, file: string) => ['save', '--output', file, tag] },
@@ -100,10 +98,7 @@ async function hasPlatform(archive: string, architecture: Architecture): Promise
 }
 
 async function buildOnce(job: EngineJob, further: readonly string[]): Promise<string> {
-  const { build, architecture, workDirectory } = job;
-  const env = Object.fromEntries(
-    Object.entries(job.environment).filter(([, value]) => value !== undefined),
-  ) as Environment;
+  const { build, architecture, environment: env, workDirectory } = job;
   const { program, options, save } = await chooseEngine(env);
   const platform = `linux/${architecture.debian}`;
   const tag = tagOf(job);
@@ -201,7 +196,7 @@ async function provideFiles({ build, hidden, workDirectory }: EngineJob, program
 /**
  * Takes the first engine that works, because Docker's command is often installed without a running daemon.
  */
-async function chooseEngine(env: Environment): Promise<(typeof engines)[number]> {
+async function chooseEngine(env: NodeJS.ProcessEnv): Promise<(typeof engines)[number]> {
   const missing = findMissingEngine(env);
   if (missing !== null) throw new BuildError('missing-tool', missing);
   const failures: string[] = [];
@@ -217,7 +212,7 @@ async function chooseEngine(env: Environment): Promise<(typeof engines)[number]>
 }
 
 /** Passes values in the environment where that is safe, because all users can read a command line. */
-function passArguments(args: Environment, env: Environment): { words: string[]; variables: Environment } {
+function passArguments(args: Readonly<Record<string, string>>, env: NodeJS.ProcessEnv) {
   const isFree = (name: string): boolean => env[name] === undefined && !engineVariable.test(name);
   const all = Object.entries(args);
   return {

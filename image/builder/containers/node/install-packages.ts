@@ -7,10 +7,11 @@ import { mkdir, readFile, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { Architecture } from '../../../base/architecture.ts';
 import { BuildError } from '../../../base/build-error.ts';
-import { type Cache, cacheKey } from '../../../base/cache/cache.ts';
+import { cacheKey } from '../../../base/cache/cache.ts';
 import { temporaryDirectory } from '../../../base/cache/temporary.ts';
 import { writeArchive } from '../../../base/file-tree/write-archive.ts';
 import { runNpm } from '../../../base/process/npm.ts';
+import type { BuildContext } from '../../context.ts';
 import { hasBlob, recallTag, rememberTag, storeBlob } from '../../registry/blob-store.ts';
 import type { Libc } from '../inspect-image.ts';
 import { readFolder } from '../read-folder.ts';
@@ -28,9 +29,7 @@ export interface Installed {
   readonly digest: string;
 }
 
-export interface InstallOptions {
-  readonly cache: Cache;
-  readonly offline: boolean;
+export interface InstallOptions extends Pick<BuildContext, 'cache' | 'offline'> {
   /** The installations that the build's lock file names. */
   readonly locked: readonly Installed[];
 }

@@ -10,6 +10,7 @@ import {
   place,
   walk,
 } from '../../../base/file-tree/file-tree.ts';
+import type { BuildContext } from '../../context.ts';
 import type { NodeSource, RecipeImage } from '../../recipe/images-schema.ts';
 import { blobFile } from '../../registry/blob-store.ts';
 import { placeTree } from '../read-folder.ts';
@@ -25,7 +26,7 @@ export const projectDirectory = '/app';
 export async function addNodeProject(
   { root, settings }: ImageContent,
   image: RecipeImage & { readonly node: NodeSource },
-  { cache, recipeDirectory }: { readonly cache: Cache; readonly recipeDirectory: string },
+  { cache, recipeDirectory }: Pick<BuildContext, 'cache' | 'recipeDirectory'>,
 ): Promise<RunSettings> {
   const project = await readProject(path.resolve(recipeDirectory, image.node.source));
   const files = await readProjectFiles(project.folder, image.node.exclude);

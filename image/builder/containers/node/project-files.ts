@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { messageOf } from '../../../../runtime/base/message-of.ts';
+import { orNull } from '../../../../runtime/base/or-null.ts';
 import { BuildError } from '../../../base/build-error.ts';
 import type { DirectoryNode } from '../../../base/file-tree/file-tree.ts';
 import type { NodeSource } from '../../recipe/images-schema.ts';
@@ -60,12 +61,9 @@ function packagesAt(folder: string, name: string, exclude: readonly string[]): '
 
 /** `readProject` reports a lock file that cannot be read. */
 function isWorkspace(folder: string, name: string): boolean {
-  try {
-    const lock = lockFiles.map((file) => path.join(folder, file)).find(existsSync);
-    return lock !== undefined && Object.hasOwn(JSON.parse(readFileSync(lock, 'utf8').trim()).packages, name);
-  } catch {
-    return false;
-  }
+  const lock = lockFiles.map((file) => path.join(folder, file)).find(existsSync);
+  if (lock === undefined) return false;
+  return Object.hasOwn(orNull(() => JSON.parse(readFileSync(lock, 'utf8').trim()).packages) ?? {}, name);
 }
 
 /** Returns no lines for a missing file. */

@@ -2,8 +2,9 @@
  * Finds addresses of Debian's mirrors in the host's files. They are only candidates: a signature decides
  * later whether an address has Debian's archive.
  */
-import { globSync, readFileSync } from 'node:fs';
+import { globSync } from 'node:fs';
 import path from 'node:path';
+import { readOrEmpty } from '../../../../runtime/base/files/optional-files.ts';
 import type { ArchiveName } from '../package.ts';
 import { normalizeAddress } from './address.ts';
 
@@ -103,9 +104,5 @@ function words(text: string): string[] {
 
 /** Returns the text without lines of comments. A missing or unreadable file names no mirror. */
 function read(root: string, name: string): string {
-  try {
-    return readFileSync(path.join(root, name), 'utf8').replace(/^#.*\n?/gm, '');
-  } catch {
-    return '';
-  }
+  return readOrEmpty(path.join(root, name)).replace(/^#.*\n?/gm, '');
 }

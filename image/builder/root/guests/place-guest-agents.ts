@@ -7,7 +7,7 @@ import type { ImagePlan } from '../../plan/plan.ts';
 import { guestAgentNames } from '../../recipe/guest-agents.ts';
 import { addLibraries } from '../libraries.ts';
 import { readList } from '../list-file.ts';
-import { placeCopy, placeLink } from '../place.ts';
+import { placeCopy, placeLink, placeTree } from '../place.ts';
 import { listTree, selectPaths } from '../select.ts';
 
 export const guestFileDirectories = ['shared', ...guestAgentNames].map(filesOf);
@@ -25,8 +25,7 @@ export async function placeGuestAgents(
     const selected = selectPaths(available, patterns, architecture, `guests/${list}`);
     for (const file of selected) await placeCopy(tree, file, path.join(packageTree, file));
     await addLibraries(tree, selected, [packageTree], architecture);
-    for (const file of await listTree(filesOf(name)))
-      await placeCopy(tree, file, path.join(filesOf(name), file));
+    await placeTree(tree, filesOf(name));
   }
   const clock = 'trivet-host-clock.service';
   await placeLink(tree, `usr/lib/systemd/system/multi-user.target.wants/${clock}`, `../${clock}`);

@@ -4,14 +4,13 @@
  * the user-mode network stack (`-machine none`).
  */
 
-import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import net from 'node:net';
 import path from 'node:path';
 import { assignPorts, type ForwardedPorts, forwardsTo } from '../../addon-forwards.ts';
 import { boardOf } from '../machine/board.ts';
 import { escapeValue } from '../machine/command-line.ts';
-import { MachineError } from '../machine/machine-error.ts';
-import { freePorts } from './free-ports.ts';
+import { startDaemon } from '../machine/programs.ts';
 
 const network = '10.77.0';
 const firstHost = 11;
@@ -26,8 +25,6 @@ export const floatingAddress = `${network}.200`;
 /** The network is large, because a port scan needs a thousand addresses on the machines' link. */
 export const networkRange = `${network}.0/16`;
 const relay = path.join(import.meta.dirname, 'relay-connection.ts');
-const retryPauseMilliseconds = 200;
-const openingLimitMilliseconds = 10_000;
 
 /**
  * An address that a machine can get, and the ports of the host's loopback that are forwarded to this address.
@@ -61,68 +58,45 @@ export interface GatewayOptions {
 
 type HostPorts = Pick<Gateway, 'forwards' | 'floating'>;
 
-export class Gateway {
+export interface Gateway {
   readonly forwards: readonly Forward[];
   /** The ports of the host's loopback that are forwarded to `floatingAddress`. */
   readonly floating: ForwardedPorts<'floating'>;
-  readonly #process: ChildProcess;
-  readonly #ended: Promise<void>;
+  readonly close: () => Promise<void>;
+}
 
-  private constructor(process: ChildProcess, { forwards, floating }: HostPorts) {
-    this.floating = floating;
-    this.#process = process;
-    this.forwards = forwards;
-    this.#ended = new Promise((resolve) => process.once('close', () => resolve()));
-  }
-
-  /**
-   * Starts the router. Rejects with `MachineError`.
-   * @param socket the path of the Unix socket of a free port on the lab's switch.
-   * @param count the number of machines that can be reached from the host.
-   * @param webPort a port of the host's loopback that the machines reach at http://10.77.0.2/. Null: none.
-   */
-  static async open(
-    socket: string,
-    count: number,
-    webPort: number | null,
-    options: GatewayOptions,
-  ): Promise<Gateway> {
-    const { published = [] } = options;
-    const perMachine = Object.keys(ports).length + forwardsTo('node').length + published.length;
-    const free = [...(await freePorts(perMachine * count + forwardsTo('floating').length))];
-    const next = (): number => free.pop() as number;
-    const forwards = Array.from({ length: count }, (_, i) => ({
-      address: `${network}.${firstHost + i}`,
-      peerPort: next(),
-      apiPort: next(),
-      pagePort: next(),
-      ...assignPorts('node', next),
-      publishedPorts: published.map(next),
-    }));
-    const hostPorts = { forwards, floating: assignPorts('floating', next) };
-    const { program } = boardOf('x86_64');
-    // `setpriv` ends QEMU when this process ends, as it does for the machines.
-    const words = ['--pdeathsig', 'KILL', program, ...gatewayArguments(socket, hostPorts, webPort, options)];
-    const child = spawn('setpriv', words, { detached: true, stdio: ['ignore', 'ignore', 'pipe'] });
-    let errorOutput = '';
-    child.stderr?.setEncoding('utf8').on('data', (text: string) => (errorOutput += text));
-    child.on('error', (error) => (errorOutput += error.message));
-    const gateway = new Gateway(child, hostPorts);
-    const deadline = performance.now() + openingLimitMilliseconds;
-    while (!(await acceptsConnections(forwards[0]?.apiPort ?? 0))) {
-      if (child.exitCode !== null || performance.now() > deadline) {
-        await gateway.close();
-        throw new MachineError('startFailed', `The lab's router did not start. ${errorOutput}`);
-      }
-      await new Promise((resolve) => setTimeout(resolve, retryPauseMilliseconds));
-    }
-    return gateway;
-  }
-
-  async close(): Promise<void> {
-    this.#process.kill('SIGKILL');
-    if (this.#process.pid !== undefined) await this.#ended;
-  }
+/**
+ * Starts the router. Rejects with `MachineError`.
+ * @param socket the path of the Unix socket of a free port on the lab's switch.
+ * @param count the number of machines that can be reached from the host.
+ * @param webPort a port of the host's loopback that the machines reach at http://10.77.0.2/. Null: none.
+ */
+export async function openGateway(
+  socket: string,
+  count: number,
+  webPort: number | null,
+  options: GatewayOptions,
+): Promise<Gateway> {
+  const { published = [] } = options;
+  const perMachine = Object.keys(ports).length + forwardsTo('node').length + published.length;
+  const free = await freePorts(perMachine * count + forwardsTo('floating').length);
+  const next = (): number => free.pop() as number;
+  const forwards = Array.from({ length: count }, (_, i) => ({
+    address: `${network}.${firstHost + i}`,
+    peerPort: next(),
+    apiPort: next(),
+    pagePort: next(),
+    ...assignPorts('node', next),
+    publishedPorts: published.map(next),
+  }));
+  const hostPorts = { forwards, floating: assignPorts('floating', next) };
+  const { program } = boardOf('x86_64');
+  const close = await startDaemon(
+    [program, ...gatewayArguments(socket, hostPorts, webPort, options)],
+    () => acceptsConnections(forwards[0]?.apiPort ?? 0),
+    (errorOutput) => `The lab's router did not start. ${errorOutput}`,
+  );
+  return { ...hostPorts, close };
 }
 
 function gatewayArguments(
@@ -176,14 +150,21 @@ function gatewayArguments(
   ];
 }
 
-function acceptsConnections(port: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const socket = net.connect(port, '127.0.0.1');
-    const end = (isOpen: boolean): void => {
-      socket.destroy();
-      resolve(isOpen);
-    };
-    socket.once('connect', () => end(true));
-    socket.once('error', () => end(false));
-  });
+async function acceptsConnections(port: number): Promise<boolean> {
+  const socket = net.connect(port, '127.0.0.1');
+  const isOpen = await once(socket, 'connect').then(
+    () => true,
+    () => false,
+  );
+  socket.destroy();
+  return isOpen;
+}
+
+/** Returns ports that no program uses at the moment. Another program may take one before the caller does. */
+async function freePorts(count: number): Promise<number[]> {
+  const servers = Array.from({ length: count }, () => net.createServer().listen(0, '127.0.0.1'));
+  await Promise.all(servers.map((server) => once(server, 'listening')));
+  const found = servers.map((server) => (server.address() as net.AddressInfo).port);
+  await Promise.all(servers.map((server) => once(server.close(), 'close')));
+  return found;
 }

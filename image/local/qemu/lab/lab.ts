@@ -10,7 +10,7 @@ import type { BootImage } from '../machine/image.ts';
 import { Machine, type MachineOptions } from '../machine/machine.ts';
 import { MachineError } from '../machine/machine-error.ts';
 import { VirtualSwitch } from '../switch/virtual-switch.ts';
-import { Gateway, type GatewayOptions } from './gateway.ts';
+import { type Gateway, type GatewayOptions, openGateway } from './gateway.ts';
 
 export interface LabOptions {
   /** For all machines that have none of their own. */
@@ -27,32 +27,13 @@ export interface LabOptions {
   readonly memoryMebibytes?: number;
 }
 
-export interface AddMachineOptions
-  extends Pick<
-    MachineOptions,
-    'keepsDisk' | 'endsAtRestart' | 'hasHotPlugSlot' | 'tpmDirectory' | 'diskBus' | 'secureBoot' | 'hasBios'
-  > {
-  /** The machine boots this image instead of the lab's. */
-  readonly image?: BootImage;
-  /** The size of its disk. Default: the image, and just enough room for containers. */
-  readonly diskBytes?: number;
-  /** Raw disks that are attached in addition to the machine's own. */
-  readonly extraDiskFiles?: readonly string[];
-  /**
-   * The machine's disk starts as a copy of this file. The file is the disk of another machine, which must
-   * have the same image and be switched off.
-   */
-  readonly copyOfDisk?: string;
-  /** The machine resumes from this memory snapshot, which was saved together with `copyOfDisk`. */
-  readonly savedMemory?: string;
-  /**
-   * The machine is connected to a network of its own instead of the switch, and this loopback port on the
-   * host is forwarded to the machine's peer port.
-   */
-  readonly forwardedPort?: number;
-  /** Strings in the firmware's table (SMBIOS type 11). */
-  readonly firmwareStrings?: readonly string[];
-}
+/**
+ * By default, a machine boots the lab's image, and its disk has just enough room for containers. With
+ * `forwardedPort`, the machine is connected to a network of its own instead of the switch.
+ */
+export type AddMachineOptions = Partial<
+  Omit<MachineOptions, 'name' | 'directory' | 'direct' | 'networkSocket' | 'ownNetwork' | 'macAddress'>
+>;
 
 /** Enough memory for an idle member. */
 export const defaultMemoryMebibytes = 512;
@@ -122,7 +103,7 @@ export class Lab {
   ): Promise<Gateway> {
     // QEMU would send multicast DNS on to the host's network, where the machines could find the real cluster.
     const socket = await this.virtualSwitch.addPort('router', { getsMulticast: false });
-    this.#gateway = await Gateway.open(socket, count, webPort, options);
+    this.#gateway = await openGateway(socket, count, webPort, options);
     return this.#gateway;
   }
 

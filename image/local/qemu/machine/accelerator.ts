@@ -6,6 +6,7 @@
  */
 import { spawn } from 'node:child_process';
 import { accessSync, constants } from 'node:fs';
+import { orNull } from '../../../../runtime/base/or-null.ts';
 import { type Board, boardOf } from './board.ts';
 import { provideFirmware } from './firmware.ts';
 
@@ -33,17 +34,9 @@ let known: Promise<Accelerator> | undefined;
  * once per process.
  */
 export function detectAccelerator(): Promise<Accelerator> {
-  known ??= mayUseKvm() ? probe() : Promise.resolve('tcg');
+  const mayUseKvm = orNull(() => accessSync('/dev/kvm', constants.R_OK | constants.W_OK)) !== null;
+  known ??= mayUseKvm ? probe() : Promise.resolve('tcg');
   return known;
-}
-
-function mayUseKvm(): boolean {
-  try {
-    accessSync('/dev/kvm', constants.R_OK | constants.W_OK);
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 async function probe(): Promise<Accelerator> {

@@ -8,10 +8,9 @@ import { rmSync } from 'node:fs';
 import net from 'node:net';
 import type { Duplex } from 'node:stream';
 import { LineSplitter } from '../../../../runtime/admin/protocol.ts';
+import { orNull } from '../../../../runtime/base/or-null.ts';
+import { maxSocketPathBytes } from '../switch/virtual-switch.ts';
 import { MachineError } from './machine-error.ts';
-
-/** sockaddr_un has room for 108 bytes, including the terminating zero. */
-const maxSocketPathBytes = 107;
 
 /** If more bytes than this are waiting to be read by a client, the relay closes that client's connection. */
 const fullQueueBytes = 32 * 1024 * 1024;
@@ -75,8 +74,8 @@ export class AdminRelay {
       return;
     }
     const error = { code: 'poweredOff', message: 'The machine is switched off.' };
-    const id = requestId(line);
-    if (id !== null) socket.write(`${JSON.stringify({ id, error })}\n`);
+    const id: unknown = orNull(() => JSON.parse(line).id);
+    if (typeof id === 'string') socket.write(`${JSON.stringify({ id, error })}\n`);
   }
 
   #broadcast(line: string): void {
@@ -84,14 +83,5 @@ export class AdminRelay {
       if (client.writableLength > fullQueueBytes) client.destroy();
       else client.write(`${line}\n`);
     }
-  }
-}
-
-function requestId(line: string): string | null {
-  try {
-    const { id } = JSON.parse(line) as { id?: unknown };
-    return typeof id === 'string' ? id : null;
-  } catch {
-    return null;
   }
 }

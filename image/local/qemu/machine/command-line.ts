@@ -32,29 +32,16 @@ export type BootWay =
 
 export type DiskBus = 'virtio' | 'sd-card' | 'nvme' | 'sata';
 
-export interface QemuOptions {
+/** The options that a `Machine` passes on to QEMU unchanged. */
+export interface Hardware {
+  /** The name of the machine and of its files. */
   readonly name: string;
-  readonly board: Pick<Board, 'machine' | 'processor' | 'tpmDevice'>;
-  readonly accelerator: Accelerator;
   readonly memoryMebibytes: number;
-  /** The memory of the host. Default: so little that the emulator gets its smallest cache. */
-  readonly hostMemoryBytes?: number;
-  readonly diskFile: string;
-  /**
-   * The file in which every write and flush of the guest is recorded, in addition to its effect on the disk.
-   * Null: nothing is recorded.
-   */
-  readonly writeLogFile: string | null;
-  /** Raw disks that are attached after `diskFile`, in this order. */
+  /** Raw disks that are attached after the machine's own disk, in this order. */
   readonly extraDiskFiles?: readonly string[];
   /** How the disk is attached. Default: a virtio disk. The size of an SD card must be a power of two. */
   readonly diskBus?: DiskBus;
-  /** Further arguments of QEMU, for devices that only one test needs. */
-  readonly extraArguments?: readonly string[];
-  /** Use the watchdog of q35's chipset, and add no i6300esb. */
-  readonly usesChipsetWatchdog?: boolean;
-  readonly boot: BootWay;
-  /** QEMU exits instead of restarting the machine. */
+  /** QEMU exits instead of restarting the machine, so that its disk can be read. See `untilRestart`. */
   readonly endsAtRestart?: boolean;
   /** The path of the socket of a port on the switch. Null: the machine is not connected to a switch. */
   readonly networkSocket: string | null;
@@ -66,14 +53,32 @@ export interface QemuOptions {
   /** With `ownNetwork`: this port of the host's loopback is forwarded to the machine's peer port. */
   readonly forwardedPort?: number;
   readonly macAddress: string;
-  /** The start time of the machine's clock, in UTC: `2026-01-01T00:00:00`. Default: the host's time. */
-  readonly clock?: string;
   /** Strings in the firmware's table (SMBIOS type 11), such as `io.systemd.credential:NAME=VALUE`. */
   readonly firmwareStrings?: readonly string[];
+  /** Adds an empty PCIe slot, whose bus is `hotPlugBus`, for `plugDisk`. */
+  readonly hasHotPlugSlot?: boolean;
+}
+
+export interface QemuOptions extends Hardware {
+  readonly board: Pick<Board, 'machine' | 'processor' | 'tpmDevice'>;
+  readonly accelerator: Accelerator;
+  /** The memory of the host. Default: so little that the emulator gets its smallest cache. */
+  readonly hostMemoryBytes?: number;
+  readonly diskFile: string;
+  /**
+   * The file in which every write and flush of the guest is recorded, in addition to its effect on the disk.
+   * Null: nothing is recorded.
+   */
+  readonly writeLogFile: string | null;
+  /** Further arguments of QEMU, for devices that only one test needs. */
+  readonly extraArguments?: readonly string[];
+  /** Use the watchdog of q35's chipset, and add no i6300esb. */
+  readonly usesChipsetWatchdog?: boolean;
+  readonly boot: BootWay;
+  /** The start time of the machine's clock, in UTC: `2026-01-01T00:00:00`. Default: the host's time. */
+  readonly clock?: string;
   /** The socket of the machine's TPM. Without one the machine has no TPM. */
   readonly tpmSocket?: string | null;
-  /** Adds an empty PCIe slot, whose bus is `hotPlugBus`. */
-  readonly hasHotPlugSlot?: boolean;
 }
 
 export const hotPlugBus = 'hot-plug';
@@ -271,7 +276,9 @@ export function escapeValue(value: string): string {
  * inherits.
  */
 export function formatCommand(program: string, programArguments: readonly string[]): string {
-  return [program, ...programArguments]
-    .map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`))
-    .join(' ');
+  return [program, ...programArguments].map(quoteForShell).join(' ');
+}
+
+export function quoteForShell(word: string): string {
+  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 }

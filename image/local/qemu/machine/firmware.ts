@@ -7,6 +7,7 @@ import { existsSync, globSync, readFileSync } from 'node:fs';
 import { copyFile } from 'node:fs/promises';
 import path from 'node:path';
 import * as z from 'zod';
+import { orNull } from '../../../../runtime/base/or-null.ts';
 import { BuildError } from '../../../base/build-error.ts';
 import { type Cache, cached, cacheKey, openCache } from '../../../base/cache/cache.ts';
 import { temporaryDirectory } from '../../../base/cache/temporary.ts';
@@ -14,6 +15,7 @@ import { extractDeb } from '../../../builder/packages/archives/deb.ts';
 import { packageFile } from '../../../builder/packages/fetch.ts';
 import { release } from '../../../builder/packages/mirrors/release.ts';
 import { provideAnyVersion } from '../../../builder/packages/request.ts';
+import { unpackPackages } from '../../../builder/packages/unpack.ts';
 import { hostArchitecture } from '../../../builder/tools/tools.ts';
 import type { Board, Firmware } from './board.ts';
 import { MachineError } from './machine-error.ts';
@@ -50,11 +52,7 @@ export async function fetchFirmware(cache: Cache, board: Board): Promise<Firmwar
   const { firmwarePackage, firmwareFiles } = board;
   const files = Object.entries(firmwareFiles);
   const directory = await cached(cache, 'uefi', cacheKey([release, files]), async (output) => {
-    const packages = await provideAnyVersion(cache, {
-      architecture: hostArchitecture.debian,
-      names: [firmwarePackage],
-      keeps: (name) => name === firmwarePackage,
-    });
+    const packages = await providePackage(cache, firmwarePackage);
     await using tree = await temporaryDirectory(cache, 'packaging');
     for (const item of packages) await extractDeb(packageFile(cache, item), tree.directory);
     for (const [name, file] of files)
@@ -72,7 +70,7 @@ export function findHostFirmware(board: Board, searchPath = process.env.PATH ?? 
     if (!existsSync(path.join(directory, board.program))) continue;
     const cwd = path.join(directory, '../share/qemu/firmware');
     for (const name of globSync('*.json', { cwd }).sort()) {
-      const found = readDescriptor(path.join(cwd, name));
+      const found = orNull(() => descriptor.parse(JSON.parse(readFileSync(path.join(cwd, name), 'utf8'))));
       if (found?.targets.some(({ architecture }) => board.program === `qemu-system-${architecture}`))
         return {
           code: found.mapping.executable.filename,
@@ -83,10 +81,17 @@ export function findHostFirmware(board: Board, searchPath = process.env.PATH ?? 
   return null;
 }
 
-function readDescriptor(file: string): z.infer<typeof descriptor> | null {
-  try {
-    return descriptor.parse(JSON.parse(readFileSync(file, 'utf8')));
-  } catch {
-    return null;
-  }
+/**
+ * Returns u-boot for QEMU's `-bios`, from the same Debian release as the u-boot in the images. It runs the
+ * boot script of a Raspberry Pi on the board `virt`, because QEMU cannot emulate a Raspberry Pi completely.
+ */
+export async function provideEmulatedUBoot(cache: Cache): Promise<string> {
+  const packages = await providePackage(cache, 'u-boot-qemu');
+  return path.join(await unpackPackages(cache, packages), 'usr/lib/u-boot/qemu_arm64/u-boot.bin');
+}
+
+/** Leaves out the package's dependencies. */
+function providePackage(cache: Cache, name: string) {
+  const keeps = (other: string): boolean => other === name;
+  return provideAnyVersion(cache, { architecture: hostArchitecture.debian, names: [name], keeps });
 }

@@ -3,7 +3,7 @@
  * names these files.
  */
 
-import { closeSync, existsSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import {
   decodeTable,
@@ -12,6 +12,8 @@ import {
 } from '../../../../runtime/base/formats/gpt/gpt.ts';
 import { sectorSize } from '../../../../runtime/base/formats/gpt/layout.ts';
 import { extensionOf, extraFormats } from '../../../../runtime/base/formats/names.ts';
+import { contentOfFile } from '../../../../runtime/base/image-archive/content.ts';
+import { orNull } from '../../../../runtime/base/or-null.ts';
 import { isInstaller } from '../../../../runtime/machine/installer/medium.ts';
 import { type ArchitectureName, architectureNames, architectureOf } from '../../../base/architecture.ts';
 import { isForPiFirmware } from '../../../builder/boot/volume-label.ts';
@@ -47,7 +49,8 @@ export function openImage(file: string): BootImage {
     throw new MachineError('badImage', `${file} is not a file: name the file that ends in .raw`);
   if (isInstaller(absolute))
     throw new MachineError('badImage', `${file} is an installer: name the .raw of the same build.`);
-  const table = readTable(absolute);
+  const start = contentOfFile(absolute).read(0, primarySectors * sectorSize);
+  const table = orNull(() => decodeTable(start));
   if (table === null) {
     if (extraFormats.some((format) => file.endsWith(`.${extensionOf(format)}`)))
       throw new MachineError('badImage', `${file} is a converted image: name the .raw of the same build.`);
@@ -60,19 +63,6 @@ export function openImage(file: string): BootImage {
     direct: readDirectBoot(absolute),
     ...kindOf(table, file),
   };
-}
-
-function readTable(file: string): PartitionTable | null {
-  const start = Buffer.alloc(primarySectors * sectorSize);
-  const descriptor = openSync(file, 'r');
-  try {
-    const length = readSync(descriptor, start, 0, start.length, 0);
-    return decodeTable(start.subarray(0, length));
-  } catch {
-    return null;
-  } finally {
-    closeSync(descriptor);
-  }
 }
 
 /** Finds the architecture by the type of the partition `root-a`, and the boot chain by `esp`. */

@@ -11,7 +11,6 @@ import type { Duplex, Readable } from 'node:stream';
 import { connectAdmin } from '../../../../runtime/admin/client.ts';
 import type { AdminArguments, AdminMethod, AdminResult } from '../../../../runtime/admin/methods.ts';
 import { openCache } from '../../../base/cache/cache.ts';
-import { provideEmulatedUBoot } from '../../../builder/tools/emulated-board.ts';
 import { acceleratorFor, detectAccelerator } from './accelerator.ts';
 import { AdminRelay } from './admin-relay.ts';
 import { type Board, boardOf } from './board.ts';
@@ -19,29 +18,26 @@ import {
   adminDescriptor,
   type BootWay,
   controlDescriptor,
-  type DiskBus,
   formatCommand,
+  type Hardware,
   hotPlugBus,
+  type QemuOptions,
   qemuArguments,
 } from './command-line.ts';
 import { ConsoleLog } from './console-log.ts';
-import { createOverlay } from './disk.ts';
-import { provideFirmware } from './firmware.ts';
+import { provideEmulatedUBoot, provideFirmware } from './firmware.ts';
 import type { BootImage } from './image.ts';
 import { MachineError } from './machine-error.ts';
 import { OwnTime } from './own-time.ts';
-import { requirePrograms } from './programs.ts';
+import { createOverlay, requirePrograms } from './programs.ts';
 import { QmpClient } from './qmp.ts';
 import { incomingArguments, type SavedMachine, untilMemoryIsRead, writeMemory } from './saved-machine.ts';
 import { startTpm, type Tpm } from './tpm.ts';
 
-export interface MachineOptions {
-  /** The name of the machine and of its files. */
-  readonly name: string;
+export interface MachineOptions extends Hardware {
   /** The directory for its disk, console and sockets. */
   readonly directory: string;
   readonly image: BootImage;
-  readonly memoryMebibytes: number;
   readonly diskBytes: number;
   /**
    * The disk starts as a copy of this file. The file is the disk of another machine with the same image.
@@ -59,33 +55,10 @@ export interface MachineOptions {
   readonly direct: boolean;
   /** The firmware is a BIOS instead of UEFI. */
   readonly hasBios?: boolean;
-  /** The path of the socket of a port on the switch. Null: the machine is not connected to a switch. */
-  readonly networkSocket: string | null;
-  readonly macAddress: string;
   /** Record every write and flush in `writeLogFile`, in addition to its effect on the disk. */
   readonly recordsWrites?: boolean;
   /** The firmware's variables at its first start. Default: empty variables. */
   readonly firmwareVariablesFile?: string;
-  /**
-   * When the guest reboots, the machine is switched off instead, so that its disk can be read. `untilRestart`
-   * waits for this.
-   */
-  readonly endsAtRestart?: boolean;
-  /** Raw disks that are attached in addition to the machine's own disk. */
-  readonly extraDiskFiles?: readonly string[];
-  /** The machine has an empty slot for `plugDisk`. */
-  readonly hasHotPlugSlot?: boolean;
-  /** How the disk is attached. Default: a virtio disk. The size of a card must be a power of two. */
-  readonly diskBus?: DiskBus;
-  /** Strings in the firmware's table (SMBIOS type 11), such as `io.systemd.credential:NAME=VALUE`. */
-  readonly firmwareStrings?: readonly string[];
-  /**
-   * Without `networkSocket`: connect the machine to a network inside QEMU, which assigns an address and has
-   * no connection to other networks. Default: no network card.
-   */
-  readonly ownNetwork?: boolean;
-  /** With `ownNetwork`: this port of the host's loopback is forwarded to the machine's peer port. */
-  readonly forwardedPort?: number;
   /**
    * Firmware with Secure Boot. The variables start as a copy of `variablesFile`. Null: the firmware has no
    * keys and is in setup mode, so it accepts new keys.
@@ -98,23 +71,9 @@ export interface MachineOptions {
   readonly tpmDirectory?: string;
 }
 
-/** Options that can differ from one power-on to the next. */
-export interface PowerOnOptions {
-  /** Further arguments of QEMU, for devices that only one test needs. */
-  readonly extraArguments?: readonly string[];
-  /** Use the watchdog of q35's chipset, and add no i6300esb. */
-  readonly usesChipsetWatchdog?: boolean;
-  /** Replaces the network card by one with this MAC address. */
-  readonly macAddress?: string;
-  /** The start time of the clock, in UTC: `1970-01-01T00:00:00`. */
-  readonly clock?: string;
-  /** Replaces the machine's option `extraDiskFiles` for this power-on. */
-  readonly extraDiskFiles?: readonly string[];
-  /** Replaces the TPM by one whose state is in this directory. */
-  readonly tpmDirectory?: string;
-  /** Replaces the machine's option `direct` for this power-on. */
-  readonly direct?: boolean;
-}
+/** Options that can differ from one power-on to the next. They replace the machine's own. */
+export type PowerOnOptions = Pick<QemuOptions, 'extraArguments' | 'usesChipsetWatchdog' | 'clock'> &
+  Partial<Pick<MachineOptions, 'macAddress' | 'extraDiskFiles' | 'tpmDirectory' | 'direct'>>;
 
 const powerOffLimitMilliseconds = 120_000;
 /** The default time limit for an answer of the agent. systemd restarts an agent that hangs for this long. */

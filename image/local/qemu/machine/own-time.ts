@@ -3,7 +3,7 @@
  * processes waited for a processor. So they can do the same amount of work within a limit, whether the host
  * is idle or overloaded.
  */
-import { readdirSync, readFileSync } from 'node:fs';
+import { namesIn, readOrEmpty } from '../../../../runtime/base/files/optional-files.ts';
 
 /**
  * At least this fraction of the elapsed time always counts, so that a limit is eventually reached even on an
@@ -44,13 +44,13 @@ function maxWait(before: ReadonlyMap<string, number>, after: ReadonlyMap<string,
 
 /**
  * Returns for each thread of the started programs how many seconds it has waited for a processor since its
- * start (schedstat in proc(5)).
+ * start (schedstat in proc(5)). A process that has ended, or a kernel without these files, adds nothing.
  */
 function readWaitingTimes(): Map<string, number> {
   const found = new Map<string, number>();
   for (const child of ownChildren()) {
-    for (const thread of list(`/proc/${child}/task`)) {
-      const nanoseconds = Number(read(`/proc/${child}/task/${thread}/schedstat`).split(' ')[1] ?? 0);
+    for (const thread of namesIn(`/proc/${child}/task`)) {
+      const nanoseconds = Number(readOrEmpty(`/proc/${child}/task/${thread}/schedstat`).split(' ')[1] ?? 0);
       found.set(thread, nanoseconds / 1e9);
     }
   }
@@ -58,27 +58,7 @@ function readWaitingTimes(): Map<string, number> {
 }
 
 function ownChildren(): string[] {
-  return list('/proc/self/task').flatMap((thread) =>
-    read(`/proc/self/task/${thread}/children`).split(' ').filter(Boolean),
+  return namesIn('/proc/self/task').flatMap((thread) =>
+    readOrEmpty(`/proc/self/task/${thread}/children`).split(/\s/).filter(Boolean),
   );
-}
-
-/**
- * Returns an empty list if the process has ended or the kernel does not have this directory. Then no waiting
- * time is subtracted.
- */
-function list(directory: string): string[] {
-  try {
-    return readdirSync(directory);
-  } catch {
-    return [];
-  }
-}
-
-function read(file: string): string {
-  try {
-    return readFileSync(file, 'utf8').trim();
-  } catch {
-    return '';
-  }
 }

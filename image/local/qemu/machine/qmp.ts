@@ -4,6 +4,7 @@
  */
 import type { Duplex } from 'node:stream';
 import { LineSplitter } from '../../../../runtime/admin/protocol.ts';
+import { orNull } from '../../../../runtime/base/or-null.ts';
 import { MachineError } from './machine-error.ts';
 
 /**
@@ -65,7 +66,7 @@ export class QmpClient {
   }
 
   #onLine(line: string): void {
-    const message = parseMessage(line);
+    const message = orNull(() => JSON.parse(line) as QmpMessage | null);
     if (message?.QMP !== undefined) this.#greeted.resolve();
     const waiting = message?.id === undefined ? undefined : this.#waiting.get(message.id);
     if (!message || !waiting) return;
@@ -84,13 +85,5 @@ export class QmpClient {
       waiting.reject(error);
     }
     this.#waiting.clear();
-  }
-}
-
-function parseMessage(line: string): QmpMessage | null {
-  try {
-    return JSON.parse(line) as QmpMessage;
-  } catch {
-    return null;
   }
 }

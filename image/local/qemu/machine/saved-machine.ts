@@ -2,6 +2,8 @@
  * Saves the memory of a paused machine to a file. Another machine can continue from this memory, so that a
  * test need not wait for a boot. QEMU writes and reads the memory as in a migration.
  */
+
+import { quoteForShell } from './command-line.ts';
 import { MachineError } from './machine-error.ts';
 import type { QmpClient } from './qmp.ts';
 
@@ -58,8 +60,4 @@ async function untilEnded(hasEnded: () => Promise<boolean>): Promise<void> {
       throw new MachineError('timeout', 'QEMU has not transferred the memory of a machine in time.');
     await new Promise((resolve) => setTimeout(resolve, pauseMilliseconds));
   }
-}
-
-function quoteForShell(word: string): string {
-  return `'${word.replaceAll("'", "'\\''")}'`;
 }

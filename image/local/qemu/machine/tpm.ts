@@ -2,12 +2,9 @@
  * A machine's TPM: a process of swtpm to which QEMU connects. Its state is kept in a directory and persists
  * while the machine is off.
  */
-import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
-import { MachineError } from './machine-error.ts';
-
-const startLimitMilliseconds = 10_000;
+import { startDaemon } from './programs.ts';
 
 export interface Tpm {
   readonly socket: string;
@@ -31,37 +28,10 @@ export async function startTpm(directory: string, socket: string): Promise<Tpm> 
     '--ctrl',
     `type=unixio,path=${socket}`,
   ];
-  // Start swtpm in its own session, so that Ctrl-C does not reach it.
-  const child = spawn('setpriv', ['--pdeathsig', 'KILL', 'swtpm', ...words], {
-    detached: true,
-    stdio: ['ignore', 'ignore', 'pipe'],
-  });
-  let complaint = '';
-  child.stderr.setEncoding('utf8').on('data', (text: string) => {
-    complaint += text;
-  });
-  const ended = new Promise<void>((resolve) => {
-    child.on('error', (error) => {
-      complaint += error.message;
-      resolve();
-    });
-    child.on('close', () => resolve());
-  });
-  if (await listens(child, socket)) return { socket, stop: () => stop(child, ended) };
-  await stop(child, ended);
-  throw new MachineError('startFailed', `swtpm did not start: ${complaint.trim() || 'it printed no error'}`);
-}
-
-async function listens(child: ChildProcess, socket: string): Promise<boolean> {
-  const deadline = performance.now() + startLimitMilliseconds;
-  while (performance.now() < deadline && child.exitCode === null) {
-    if (existsSync(socket)) return true;
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
-  return false;
-}
-
-async function stop(child: ChildProcess, ended: Promise<void>): Promise<void> {
-  child.kill('SIGKILL');
-  await ended;
+  const stop = await startDaemon(
+    ['swtpm', ...words],
+    () => existsSync(socket),
+    (errorOutput) => `swtpm did not start: ${errorOutput.trim() || 'it printed no error'}`,
+  );
+  return { socket, stop };
 }

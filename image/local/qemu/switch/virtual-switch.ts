@@ -28,13 +28,6 @@ export class SwitchError extends Error {
   }
 }
 
-export interface PortCounters {
-  readonly received: number;
-  readonly sent: number;
-  /** Frames that were lost because of a cut, a partition, a requested loss, or a full queue. */
-  readonly lost: number;
-}
-
 interface Port {
   readonly name: string;
   readonly path: string;
@@ -157,7 +150,8 @@ export class VirtualSwitch {
     return this.#leases.get(name);
   }
 
-  counters(name: string): PortCounters {
+  /** `lost` counts the frames that a cut, a partition, a requested loss or a full queue has dropped. */
+  counters(name: string) {
     const { received, sent, lost } = this.#port(name);
     return { received, sent, lost };
   }

@@ -19,10 +19,9 @@ import { trialRef, verdictsIn } from '../../../../runtime/components/manifests/s
 import type { ApiObject } from '../../../../runtime/kubernetes/api/objects/object-bytes.ts';
 import type { Resource } from '../../../../runtime/kubernetes/client/object-ref.ts';
 import { resources } from '../../../../runtime/kubernetes/client/object-ref.ts';
-import { type ClusterApi, openClusterApi } from '../cluster-api.ts';
+import { type ClusterApi, listAll, openClusterApi } from '../cluster-api.ts';
 import { type ClusterPlan, pathsOf } from '../cluster-plan.ts';
 import { anyPort } from '../forwarded-ports.ts';
-import { listAll } from '../list-objects.ts';
 import type { ControlledCluster } from '../local-cluster.ts';
 import type { PublishedPort } from '../published-ports.ts';
 import { describeAddress, findEntrances, findPort } from './addresses.ts';
@@ -73,44 +72,26 @@ async function readObjects(plan: ClusterPlan, { read }: ClusterApi) {
   const list = <Type>(of: Resource<Type>, within = '') => listAll(read, { ...of, namespace: within });
   // The workloads are read afterwards, so that they are at least as new as the inventory.
   const maps = await list(resources.configMaps, namespace);
-  const [
-    deployments,
-    statefulSets,
-    daemonSets,
-    cronJobs,
-    jobs,
-    pods,
-    services,
-    ingresses,
-    gateways,
-    httpRoutes,
-  ] = await Promise.all([
-    list(resources.deployments),
-    list(resources.statefulSets),
-    list(resources.daemonSets),
-    list(resources.cronJobs),
-    list(resources.jobs),
-    list(resources.pods),
-    list(resources.services),
-    list(ingressResources.ingresses),
+  const objects = await allFields({
+    deployments: list(resources.deployments),
+    statefulSets: list(resources.statefulSets),
+    daemonSets: list(resources.daemonSets),
+    cronJobs: list(resources.cronJobs),
+    jobs: list(resources.jobs),
+    pods: list(resources.pods),
+    services: list(resources.services),
+    ingresses: list(ingressResources.ingresses),
     // Most clusters lack the definitions of these kinds.
-    list(gatewayResources.gateways).catch(() => []),
-    list(gatewayResources.httpRoutes).catch(() => []),
-  ]);
-  const ofRelease = readRelease(plan, maps);
-  return {
-    ofRelease,
-    deployments,
-    statefulSets,
-    daemonSets,
-    cronJobs,
-    jobs,
-    pods,
-    services,
-    ingresses,
-    gateways,
-    httpRoutes,
-  };
+    gateways: list(gatewayResources.gateways).catch(() => []),
+    httpRoutes: list(gatewayResources.httpRoutes).catch(() => []),
+  });
+  return { ofRelease: readRelease(plan, maps), ...objects };
+}
+
+/** Like `Promise.all`, for the fields of an object. */
+async function allFields<Fields extends Record<string, Promise<unknown>>>(fields: Fields) {
+  const entries = await Promise.all(Object.entries(fields).map(async ([name, one]) => [name, await one]));
+  return Object.fromEntries(entries) as { [Name in keyof Fields]: Awaited<Fields[Name]> };
 }
 
 function readRelease(

@@ -9,7 +9,7 @@ import { cached, openCache } from '../../../base/cache/cache.ts';
 import { run } from '../../../base/process/run.ts';
 import { placeText } from '../../../builder/root/place.ts';
 import { agentDirectory, type ClusterPlan } from '../cluster-plan.ts';
-import { placeTree } from '../node-programs.ts';
+import { linkTree } from '../node-programs.ts';
 import { type NodeContent, placeNodeSystem } from '../node-system.ts';
 
 export const packedFiles = { description: 'version.json', agent: 'agent' } as const;
@@ -43,7 +43,7 @@ async function unpack(archive: string, system: string): Promise<void> {
   await run('tar', ['--extract', '--file', archive, '--directory', packed]);
   const version = await readDescription(packed);
   const images = version.images.map((one) => ({ ...one, directory: path.join(packed, one.directory) }));
-  await placeTree(path.join(system, agentDirectory), path.join(packed, packedFiles.agent));
+  await linkTree(path.join(system, agentDirectory), path.join(packed, packedFiles.agent));
   await placeNodeSystem(system, { cache: openCache(), content: { ...version, images } });
   await placeText(system, devicePaths.imageFacts, JSON.stringify(version.facts));
   await copyFile(path.join(packed, packedFiles.description), path.join(system, packedFiles.description));

@@ -77,7 +77,7 @@ export async function makeSmallImage(cache: Cache, directory: string, signer: Si
   await buildEsp({
     tools,
     uki,
-    files: [...(await uefiFiles(packageTree, architecture, signer)), shim],
+    files: [...(await uefiFiles({ packageTree, architecture, signer })), shim],
     sizeBytes: espBytes,
     workDirectory: work,
     output: at('esp.fat'),

@@ -8,6 +8,7 @@ import {
 import { shortHash } from '../../../../../runtime/kubernetes/api/compose-names.ts';
 import type { Conversion } from './conversion.ts';
 import type { Member } from './pod-groups.ts';
+import { replicasOf } from './pod-groups.ts';
 
 type Device = NonNullable<Member['service']['devices']>[number];
 
@@ -31,7 +32,7 @@ export function addDevices(conversion: Conversion, { at, service }: Member): Rec
     const users = Object.entries(conversion.project.services).filter(([, { devices = [] }]) =>
       devices.some((one) => identityOf(one) === identityOf(device)),
     );
-    const shares = users.reduce((sum, [, one]) => sum + (one.deploy?.replicas ?? one.scale ?? 1), 0);
+    const shares = users.reduce((sum, [, one]) => sum + replicasOf(one), 0);
     const definition = {
       path: source,
       as: source === target ? undefined : target,
