@@ -29,11 +29,10 @@ import { warnAboutPackages } from './packages/package-warnings.ts';
 import { imageNameOf, planImage } from './plan/plan.ts';
 import { readRecipe } from './recipe/parse.ts';
 import type { Recipe } from './recipe/schema.ts';
-import { requireOperators, warnAbout } from './recipe/warnings.ts';
+import { requireOperators, requireWindow, warnAbout } from './recipe/warnings.ts';
 import type { BuildReport } from './report.ts';
 import { chooseBuildKeys, type KeyOptions } from './signing/build-keys.ts';
 import type { Signer } from './signing/signer.ts';
-import { requireWindow } from './updates/require-window.ts';
 import { publishImage } from './write-output.ts';
 
 export interface BuildOptions extends KeyOptions {

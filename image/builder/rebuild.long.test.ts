@@ -14,10 +14,9 @@ import {
 import path from 'node:path';
 import t from 'tap';
 import { builderCommand } from '../../runtime/testing/commands.ts';
-import { parseSums } from './disk/sums.ts';
+import { parseSums, signSums } from './disk/sums.ts';
 import type { BuildReport } from './report.ts';
 import { readKeyDirectory } from './signing/key-directory.ts';
-import { signSums } from './signing/sign-sums.ts';
 import { signerOf } from './signing/signer.ts';
 
 /** An image with an update source also contains a signed document, which a rebuild cannot sign again. */

@@ -25,7 +25,7 @@ import { compressImage } from './disk/compress.ts';
 import { writeFormat } from './disk/formats.ts';
 import { type DiskLayout, layOutDisk } from './disk/partitions.ts';
 import { virtualSizeOf } from './disk/plan-formats.ts';
-import { sumsName } from './disk/sums.ts';
+import { signSums, sumsName } from './disk/sums.ts';
 import { sha256OfFile, writeDisk } from './disk/write-disk.ts';
 import { buildInstaller } from './installer/build-installer.ts';
 import type { ImageParts } from './make-parts.ts';
@@ -44,7 +44,6 @@ import { billNames, writeBills } from './sbom/write.ts';
 import { readOwnerSecrets } from './secrets/owner-secrets.ts';
 import { requireNoSecrets } from './secrets/require-no-secrets.ts';
 import { digestOfRoot } from './signing/root-documents.ts';
-import { signSums } from './signing/sign-sums.ts';
 import { writeCopies, writeUpdateWithCopies } from './updates/write-copies.ts';
 import type { UpdateSource } from './updates/write-update.ts';
 

@@ -15,10 +15,9 @@ import { formatKubeconfig } from '../../runtime/cluster/operator/kubeconfig.ts';
 import { writePrivate } from '../../runtime/cluster/operator/merge-kubeconfig.ts';
 import { operatorKeyFile } from '../../runtime/cluster/operator/operator-key.ts';
 import type { MachineView } from '../local/qemu/lab/cluster-watch.ts';
-import { findForward } from '../local/qemu/lab/find-forward.ts';
 import type { Forward, Gateway } from '../local/qemu/lab/gateway.ts';
 import type { Lab } from '../local/qemu/lab/lab.ts';
-import { askStatus } from '../local/qemu/lab/observe.ts';
+import { askStatus, findForward } from '../local/qemu/lab/observe.ts';
 import type { Machine } from '../local/qemu/machine/machine.ts';
 import { optionFor } from '../local/up/announcement.ts';
 

@@ -16,10 +16,9 @@ import { describeRemovals, type Removals } from '../builder/application/previous
 import { resolveApplication } from '../builder/application/resolve-application.ts';
 import { planImage } from '../builder/plan/plan.ts';
 import { faultsOf, readRecipe } from '../builder/recipe/parse.ts';
-import { warnAbout } from '../builder/recipe/warnings.ts';
+import { requireWindow, warnAbout } from '../builder/recipe/warnings.ts';
 import { refuseExampleSecret, withSecret } from '../builder/signing/complete-recipe.ts';
 import { explainMissingKeys, findKeys } from '../builder/signing/find-keys.ts';
-import { requireWindow } from '../builder/updates/require-window.ts';
 
 interface Passed {
   readonly ok: true;

@@ -9,9 +9,12 @@ import { BuildError } from '../base/build-error.ts';
 import { sudoUser } from '../base/process/sudo-user.ts';
 import { findRecipe } from '../builder/recipe/find-recipe.ts';
 import { isAnnouncedTo, optionFor } from '../local/up/announcement.ts';
-import { type ApplicationState, isUndone } from '../local/up/application/application-state.ts';
+import {
+  type ApplicationState,
+  formatApplication,
+  isUndone,
+} from '../local/up/application/application-state.ts';
 import { awaitApplication } from '../local/up/application/await-application.ts';
-import { formatApplication } from '../local/up/application/format-application.ts';
 import {
   contextName,
   ipv6Addresses,

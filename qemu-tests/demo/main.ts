@@ -6,10 +6,9 @@
 
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
-import { findForward } from '../../image/local/qemu/lab/find-forward.ts';
 import type { Gateway } from '../../image/local/qemu/lab/gateway.ts';
 import { Lab } from '../../image/local/qemu/lab/lab.ts';
-import { readStatus, waitForHa } from '../../image/local/qemu/lab/observe.ts';
+import { findForward, readStatus, waitForHa } from '../../image/local/qemu/lab/observe.ts';
 import { waitUntil } from '../../image/local/qemu/lab/wait.ts';
 import { type BootImage, openImage } from '../../image/local/qemu/machine/image.ts';
 import type { Machine } from '../../image/local/qemu/machine/machine.ts';

@@ -1,9 +1,8 @@
 /** The demo's application: a page that three machines show, and visitors who notice each outage. */
 import path from 'node:path';
 import { createInterface } from 'node:readline';
-import { findForward } from '../../image/local/qemu/lab/find-forward.ts';
 import type { Gateway } from '../../image/local/qemu/lab/gateway.ts';
-import { askInfo } from '../../image/local/qemu/lab/observe.ts';
+import { askInfo, findForward } from '../../image/local/qemu/lab/observe.ts';
 import { waitUntil } from '../../image/local/qemu/lab/wait.ts';
 import type { Machine } from '../../image/local/qemu/machine/machine.ts';
 import { PageLoad, type PageSource, requestPage, summarize } from '../../runtime/testing/page-load.ts';

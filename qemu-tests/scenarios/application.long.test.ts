@@ -4,8 +4,7 @@
  */
 import path from 'node:path';
 import t from 'tap';
-import { findForward } from '../../image/local/qemu/lab/find-forward.ts';
-import { findLeader, waitForHa } from '../../image/local/qemu/lab/observe.ts';
+import { findForward, findLeader, waitForHa } from '../../image/local/qemu/lab/observe.ts';
 import { openImage } from '../../image/local/qemu/machine/image.ts';
 import type { Machine } from '../../image/local/qemu/machine/machine.ts';
 import { PortScan, range } from '../../image/local/qemu/switch/testing/port-scan.ts';

@@ -5,8 +5,7 @@
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
-import { findForward } from '../../image/local/qemu/lab/find-forward.ts';
-import { waitForHa } from '../../image/local/qemu/lab/observe.ts';
+import { findForward, waitForHa } from '../../image/local/qemu/lab/observe.ts';
 import { waitUntil } from '../../image/local/qemu/lab/wait.ts';
 import { openImage } from '../../image/local/qemu/machine/image.ts';
 import type { Machine } from '../../image/local/qemu/machine/machine.ts';

@@ -6,8 +6,7 @@ import { spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
-import { findForward } from '../../image/local/qemu/lab/find-forward.ts';
-import { readStatus, waitForHa } from '../../image/local/qemu/lab/observe.ts';
+import { findForward, readStatus, waitForHa } from '../../image/local/qemu/lab/observe.ts';
 import { waitUntil } from '../../image/local/qemu/lab/wait.ts';
 import type { Machine } from '../../image/local/qemu/machine/machine.ts';
 import {

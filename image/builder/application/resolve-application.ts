@@ -17,7 +17,6 @@ import type { ParsedManifest } from '../../../runtime/components/manifests/read/
 import { deviceObject } from '../../../runtime/config/devices-schema.ts';
 import type { Architecture } from '../../base/architecture.ts';
 import { BuildError } from '../../base/build-error.ts';
-import type { ApplicationLock } from '../packages/lock.ts';
 import { contentOf } from '../recipe/file-schema.ts';
 import type { LocatedRecipe, ParsedRecipe } from '../recipe/parse.ts';
 import { readManifests } from '../recipe/read-manifests.ts';
@@ -28,17 +27,15 @@ import {
   requireNoSecretsInObjects,
   requireNoSecretsInValue,
 } from '../secrets/require-no-secrets.ts';
-import { askForUndo } from './ask-for-undo.ts';
 import type { Composed } from './compose/with-compose.ts';
 import { siteOfRecipe } from './consistency/application.ts';
 import { checkApplication } from './consistency/check-application.ts';
 import type { ApplicationContext } from './context.ts';
 import { type PinOptions, pinRecipeImages } from './pin-recipe-images.ts';
 import type { PreviousVersion } from './previous/compare-versions.ts';
-import type { Removals } from './previous/removals.ts';
 import { pinsOf, provideImages } from './provide-images.ts';
 import { withRecipeSecrets } from './recipe-secrets.ts';
-import { withReleaseRules } from './release-rules.ts';
+import { askForUndo, withReleaseRules } from './release-rules.ts';
 import { checkUnlessPassed } from './remember-check.ts';
 import { titleOf } from './render/chart-objects.ts';
 import { renderAll } from './render/render.ts';
@@ -60,20 +57,8 @@ export interface ApplicationOptions
   readonly isReleased?: boolean;
 }
 
-export interface ResolvedApplication extends ParsedRecipe {
-  /** The entries for the lock file. A list without entries is left out. */
-  readonly pins: ApplicationLock;
-  /** Undefined without a previous version. */
-  readonly removals: Removals | undefined;
-  readonly compose: Composed['summary'];
-}
-
 /** @throws BuildError that names the line of the recipe or of a manifest */
-export async function resolveApplication(
-  located: LocatedRecipe,
-  file: string,
-  options: ApplicationOptions,
-): Promise<ResolvedApplication> {
+export async function resolveApplication(located: LocatedRecipe, file: string, options: ApplicationOptions) {
   const composed = await composeRecipe(located, file, options);
   const chosen = chooseShipped(composed.located, file, options.warn);
   const resolved = { ...chosen, ...(await resolveRecipe(chosen, file)) };
@@ -137,8 +122,10 @@ export async function resolveApplication(
       : await pinRecipeImages(resolved.recipe, images, manifests, options);
   return {
     ...withManifests(withImages(resolved, tagged.images), tagged.manifests),
+    /** Undefined without a previous version. */
     removals,
     compose: composed.summary,
+    /** The entries for the lock file. A list without entries is left out. */
     pins: { ...rendered.pins, ...pinsOf(images) },
   };
 }
@@ -173,13 +160,8 @@ export async function composeRecipe(
   if (recipe.compose === undefined) return { located, manifests: [] };
   const access = await resolveRecipe({ written, recipe: { ...recipe, images: [], files: [] } }, file);
   const { certificates, registries } = access.recipe;
-  const context = {
-    ...options,
-    certificates,
-    registries,
-    fault: options.warn,
-    directory: path.dirname(file),
-  };
+  const directory = path.dirname(file);
+  const context = { ...options, certificates, registries, fault: options.warn, directory };
   const { withCompose } = await import('./compose/with-compose.ts');
   return withCompose(located, recipe.compose, { ...options, file }, context);
 }

@@ -7,12 +7,7 @@ import { hash } from 'node:crypto';
 import { chmod, copyFile, mkdir, readdir, readFile, rename, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { commitOf } from '../../../runtime/base/version.ts';
-import {
-  type Component,
-  encodeNotices,
-  type Notices,
-  noticesFile,
-} from '../../../runtime/machine/licenses/notices.ts';
+import { encodeNotices, type Notices, noticesFile } from '../../../runtime/machine/licenses/notices.ts';
 import { cached, cacheKey } from '../../base/cache/cache.ts';
 import { temporaryDirectory } from '../../base/cache/temporary.ts';
 import type { Progress } from '../../base/progress.ts';
@@ -185,23 +180,13 @@ function step<T>(options: BinaryOptions, name: string, work: () => Promise<T>): 
 /** The blob's file name, beside the executable in the cache. */
 const applicationFile = 'application.blob';
 
-interface Bundles extends AsyncDisposable {
-  readonly directory: string;
-  /** The source files that the bundles were made from. */
-  readonly files: readonly string[];
-  /**
-   * The components from which the data files come, such as the Kubernetes API. The data files are stored
-   * beside the bundles.
-   */
-  readonly data: readonly Component[];
-}
-
 /**
  * Makes the bundles in a temporary directory, which is deleted after use. The bundles are in the subdirectory
  * `trivet`, because pkg puts the name of the bundles' directory into the paths that the program sees.
  * @param checkout the directory with the sources and their packages; see locked-checkout.ts.
+ * @returns also the bundled source `files`, and as `data` the components from which the data files come.
  */
-async function makeBundles(options: BinaryOptions, checkout: string, linkage: Linkage): Promise<Bundles> {
+async function makeBundles(options: BinaryOptions, checkout: string, linkage: Linkage) {
   const { cache } = options;
   const work = await temporaryDirectory(cache, 'bundling');
   const directory = path.join(work.directory, 'trivet');

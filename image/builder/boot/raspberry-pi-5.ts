@@ -8,8 +8,11 @@ import { messageOf } from '../../../runtime/base/message-of.ts';
 import { encodeSelection } from '../../../runtime/machine/updates/pi-firmware/slot-selection.ts';
 import { unpackKernel } from '../../../runtime/machine/updates/pi-firmware/unpack-kernel.ts';
 import { BuildError } from '../../base/build-error.ts';
-import { decodeDeviceTree, encodeDeviceTree } from '../../base/formats/device-tree/device-tree.ts';
-import { overlayBetween } from '../../base/formats/device-tree/overlay.ts';
+import {
+  decodeDeviceTree,
+  encodeDeviceTree,
+  overlayBetween,
+} from '../../base/formats/device-tree/device-tree.ts';
 import type { UpdateSource } from '../updates/write-update.ts';
 import { type BoardKernel, treesDirectory } from './board-kernel.ts';
 import type { BootFile } from './esp.ts';

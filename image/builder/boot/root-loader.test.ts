@@ -8,8 +8,7 @@ import { smallExecutable } from '../../base/formats/pe/testing/small-executable.
 import { placeText } from '../root/place.ts';
 import { developmentKeys } from '../signing/development-keys.ts';
 import { signerOf } from '../signing/signer.ts';
-import { rootLoaderFiles } from './root-loader.ts';
-import { uefiFiles } from './uefi.ts';
+import { rootLoaderFiles, uefiFiles } from './uefi.ts';
 
 t.test(
   'rootLoaderFiles gives the boot loader of the boot partition, and describes its signature',

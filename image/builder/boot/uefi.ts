@@ -5,15 +5,22 @@
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { pathBehindShim } from '../../../runtime/machine/updates/boot-loader/description.ts';
+import {
+  descriptionName,
+  type LoaderDescription,
+  pathBehindShim,
+  programName,
+} from '../../../runtime/machine/updates/boot-loader/description.ts';
+import { devicePaths } from '../../../runtime/machine/updates/device.ts';
 import type { Architecture } from '../../base/architecture.ts';
 import type { BuildContext } from '../context.ts';
 import { slotNames } from '../plan/plan.ts';
+import { digestOf, readProgramSignature } from '../signing/authenticode.ts';
 import { enrolmentNames, readEnrolmentFile } from '../signing/enrolment.ts';
 import type { Signer } from '../signing/signer.ts';
 import type { BootFile } from './esp.ts';
 
-export type LoaderContext = Pick<BuildContext, 'packageTree' | 'architecture' | 'signer'>;
+type LoaderContext = Pick<BuildContext, 'packageTree' | 'architecture' | 'signer'>;
 
 /**
  * Boots the best entry immediately; the space key shows the menu. The kernel command line cannot be edited in
@@ -63,12 +70,12 @@ export async function loaderFiles(context: LoaderContext, shim: readonly BootFil
 }
 
 /** The paths of systemd-boot on the boot partition. Firmware starts the first path by default. */
-export function bootLoaderPaths({ bootLoader, removableMediaPath }: Architecture): readonly string[] {
+function bootLoaderPaths({ bootLoader, removableMediaPath }: Architecture): readonly string[] {
   return [removableMediaPath, `EFI/systemd/${bootLoader}`];
 }
 
 /** Returns the signed systemd-boot. Every call gives the same bytes. */
-export async function signBootLoader({ packageTree, architecture: { bootLoader }, signer }: LoaderContext) {
+async function signBootLoader({ packageTree, architecture: { bootLoader }, signer }: LoaderContext) {
   const program = await readFile(path.join(packageTree, 'usr/lib/systemd/boot/efi', bootLoader));
   return signer.signProgram(bootLoader, program);
 }
@@ -103,4 +110,27 @@ export function shimFiles({ packageTree, architecture }: LoaderContext): Promise
       content: await readFile(path.join(packageTree, `usr/lib/shim/${name}${suffix}.signed`)),
     })),
   );
+}
+
+/**
+ * Returns the boot loader's files for the root file system, by their paths. An update carries them to the
+ * machine, where `runtime/machine/updates/boot-loader/` copies the program to the boot partition.
+ */
+export async function rootLoaderFiles(
+  context: LoaderContext & Pick<BuildContext, 'encryptsData'>,
+): Promise<Readonly<Record<string, string | Uint8Array>>> {
+  const { architecture, encryptsData } = context;
+  const program = await signBootLoader(context);
+  const description: LoaderDescription = {
+    // Reverse the order, so that the copy that firmware starts by default is replaced last.
+    copies: bootLoaderPaths(architecture).toReversed(),
+    certificate: readProgramSignature(program)!.certificate.raw.toString('base64'),
+    digest: digestOf(program).toString('hex'),
+    encryptsData,
+  };
+  const directory = devicePaths.bootLoader.slice(1);
+  return {
+    [`${directory}/${programName}`]: program,
+    [`${directory}/${descriptionName}`]: `${JSON.stringify(description, null, 2)}\n`,
+  };
 }

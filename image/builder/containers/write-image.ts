@@ -36,19 +36,6 @@ export interface ImageOptions extends Pick<BuildContext, 'architecture' | 'sourc
   readonly output: string;
 }
 
-/** The content of `image.json`. All digests have the form `sha256:HEX`. */
-interface ImageDescription {
-  readonly format: 1;
-  readonly reference: string;
-  readonly aliases?: readonly string[];
-  /** The digest of `manifest.json`, which is also the image's digest. */
-  readonly digest: string;
-  /** The digest of `config.json`. containerd uses it as the image's id. */
-  readonly configDigest: string;
-  /** The digest of the layer as a tar archive that is not compressed. */
-  readonly diffId: string;
-}
-
 /** The files of an image in the builder's cache. The root file system gets all of them except the layer. */
 export const imageFiles = {
   layer: 'layer.tar',
@@ -82,11 +69,13 @@ export async function writeImage(content: ImageContent, options: ImageOptions): 
     },
     layers: [{ mediaType: mediaType('layer.v1.tar'), digest: diffId, size: layerSize }],
   });
-  const description: ImageDescription = {
+  // The content of `image.json`. All digests have the form `sha256:HEX`.
+  const description = {
     format: 1,
     reference,
     ...(content.aliases && { aliases: content.aliases }),
     digest: digestOf(manifest),
+    // containerd uses this digest as the image's id.
     configDigest: digestOf(config),
     diffId,
   };

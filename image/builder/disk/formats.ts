@@ -167,22 +167,13 @@ async function writeGzip(file: FileHandle, content: AsyncIterable<Uint8Array>): 
   });
 }
 
-interface Unit {
-  readonly index: number;
-  readonly content: Uint8Array;
-  readonly compressed: Uint8Array;
-}
-
 /**
  * Compresses the image in units of `unitSize`, in ascending order, and skips units that contain only zeros.
  * The units of one piece are compressed in parallel.
  */
-async function* compressedUnits(
-  disk: VirtualDisk,
-  compress: (content: Uint8Array) => Promise<Uint8Array>,
-): AsyncGenerator<Unit> {
+async function* compressedUnits(disk: VirtualDisk, compress: (content: Uint8Array) => Promise<Uint8Array>) {
   for await (const { at, piece } of disk.pieces()) {
-    const units: Promise<Unit>[] = [];
+    const units = [];
     for (let from = 0; from < piece.length; from += unitSize) {
       const part = piece.subarray(from, from + unitSize);
       // Zeros fill the unit at the end of the image.

@@ -6,27 +6,19 @@ import { fitsSlot } from '../disk/partitions.ts';
 import type { BaseOptions } from '../root/base.ts';
 import { moduleName } from '../root/module-index.ts';
 import { readModuleList } from '../root/module-list.ts';
-import { filesOf, type KernelModules, readModuleIndex, selectModules } from '../root/modules.ts';
+import { filesOf, readModuleIndex, selectModules } from '../root/modules.ts';
 import { Additions } from './additions.ts';
-import { chooseDrivers, type DriverChoice } from './choose-drivers.ts';
+import { chooseDrivers } from './choose-drivers.ts';
 import { type DriverClass, driverClassNames } from './classes.ts';
 import { findFirmware } from './firmware.ts';
 
 export type RootDrivers = Pick<BaseOptions, 'modules' | 'firmware' | 'loadedAtBoot'>;
 
-export interface Drivers {
-  readonly choice: DriverChoice;
-  /** All chosen modules, also those for which the slot has no room. */
-  readonly modules: KernelModules;
-  /** Calls `make` with fewer drivers until the root fits, or only the named modules remain. */
-  fitRoot<Made extends { readonly root: { readonly dataBytes: number } }>(
-    make: (drivers: RootDrivers) => Promise<Made>,
-  ): Promise<Made & { readonly lackingDrivers: readonly string[] }>;
-}
+export type Drivers = Awaited<ReturnType<typeof provideDrivers>>;
 
 type Part = DriverClass | 'firmware';
 
-export async function provideDrivers(context: BuildContext): Promise<Drivers> {
+export async function provideDrivers(context: BuildContext) {
   const { plan, cache, tools, packageTree, extraTree } = context;
   const index = await readModuleIndex(cache, tools, packageTree);
   const choice = chooseDrivers(
@@ -73,8 +65,10 @@ export async function provideDrivers(context: BuildContext): Promise<Drivers> {
   );
   return {
     choice,
+    /** All chosen modules, also those for which the slot has no room. */
     modules,
-    fitRoot: (make) =>
+    /** Calls `make` with fewer drivers until the root fits, or only the named modules remain. */
+    fitRoot: <Made extends { root: { dataBytes: number } }>(make: (drivers: RootDrivers) => Promise<Made>) =>
       additions.fit(
         async (kept) => ({
           lackingDrivers: leftOutOf(kept),

@@ -39,29 +39,18 @@ export async function resolvePackages(
 
 async function askApt(apt: AptProgram, names: readonly string[]): Promise<readonly Package[]> {
   // `--simulate` gives the same packages, but takes twice as long.
-  const downloads = await runApt(apt, 'apt-get', ['install', '--print-uris', '--yes', ...names]).catch(
-    (cause) => {
-      throw new BuildError(
-        'packages',
-        `apt cannot find a set of packages for this image.\n${explain(cause)}`,
-        {
-          cause,
-        },
-      );
-    },
-  );
+  const words = ['install', '--print-uris', '--yes', ...names];
+  const downloads = await runApt(apt, 'apt-get', words).catch((cause) => {
+    // Keep apt's error message, without the command line that `run` adds.
+    const lines = messageOf(cause)
+      .split('\n')
+      .filter((line) => /^\s*(E:|\S+ : | {2})/.test(line));
+    const message = `apt cannot find a set of packages for this image.\n${lines.join('\n')}`;
+    throw new BuildError('packages', message, { cause });
+  });
   const chosen = parseDownloads(downloads);
   const stdout = await runApt(apt, 'apt-cache', ['show', ...chosen]);
   return parseStanzas(stdout).sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0));
-}
-
-/** apt's error message, without the command line that `run` adds. */
-function explain(cause: unknown): string {
-  const message = messageOf(cause);
-  return message
-    .split('\n')
-    .filter((line) => /^\s*(E:|\S+ : | {2})/.test(line))
-    .join('\n');
 }
 
 /** Returns `NAME=VERSION` for each package that apt would download. */

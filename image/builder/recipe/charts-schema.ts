@@ -1,4 +1,4 @@
-/** The schema of the Helm charts and kustomizations that the build renders. */
+/** The schema of a recipe's Helm charts, kustomizations and manifests. */
 import * as z from 'zod';
 import { isReference } from '../../../runtime/kubernetes/node/registries/reference.ts';
 
@@ -116,3 +116,16 @@ export const kustomizeSchema = z
   );
 
 export type RecipeChart = z.infer<typeof chartSchema>;
+
+export const manifestsSchema = z
+  .array(
+    z.union([z.string().min(1), z.strictObject({ content: z.string() })], {
+      error: 'must be the path of a file or folder, or a map with the text: { content: … }',
+    }),
+  )
+  .default([])
+  .describe(
+    'Kubernetes objects that the cluster creates and keeps up to date by itself. Each item is the path of a YAML or JSON file, or of a folder with such files, relative to the recipe. To give the text inline, use `{ content: … }`. For archives and Git repositories, use `agent.manifests.sources`.',
+  );
+
+export type RecipeManifests = z.infer<typeof manifestsSchema>;

@@ -1,11 +1,12 @@
 /** Finds fields of a recipe that are valid individually but contradict each other. Pure. */
+
+import { isDeepStrictEqual } from 'node:util';
 import { type Conflict, findConflicts } from '../../../runtime/config/conflicts.ts';
 import { duplicates, networkConflicts } from '../../../runtime/config/machine/network-conflicts.ts';
 import { configSchema } from '../../../runtime/config/schema.ts';
 import { minDataBytes } from '../disk/data-partition.ts';
 import { targetOf } from '../targets.ts';
 import { moduleSets } from './module-sets.ts';
-import { packageConflicts } from './package-conflicts.ts';
 import { type Recipe, recipeFields } from './schema.ts';
 import { witnessConflicts } from './witness.ts';
 
@@ -167,4 +168,35 @@ function deviceConflicts({ target, board, kernel, network }: Recipe): readonly C
         'would be readable in the image: give it to each machine, in machine.yaml',
       );
   return found;
+}
+
+const hostFields = [
+  'packages',
+  'enable',
+  'files',
+  'kernel',
+  'console',
+  'board',
+  'hostname',
+  'network',
+  'time',
+  'proxy',
+  'certificates',
+  'data',
+  'formats',
+  'guestAgents',
+  'secureBoot',
+] as const;
+
+/** Finds the fields that a package cannot honour, because they belong to the host. */
+function packageConflicts(recipe: Recipe): Conflict[] {
+  const message = 'the target linux leaves this to the machine’s own system: remove it';
+  const paths = [
+    ...hostFields
+      .filter((field) => !isDeepStrictEqual(recipe[field], recipeFields.shape[field].parse(undefined)))
+      .map((field) => [field]),
+    ...(['esp', 'slot', 'disk'] as const).filter((size) => recipe.sizes[size]).map((size) => ['sizes', size]),
+    ...(recipe.agent.admin?.consoles?.length ? [['agent', 'admin', 'consoles']] : []),
+  ];
+  return paths.map((path) => ({ path, message }));
 }

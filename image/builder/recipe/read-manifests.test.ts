@@ -8,7 +8,7 @@ import {
 import { BuildError } from '../../base/build-error.ts';
 import { openProject } from '../application/testing/open-project.ts';
 import { planImage } from '../plan/plan.ts';
-import type { RecipeManifests } from './manifests-schema.ts';
+import type { RecipeManifests } from './charts-schema.ts';
 import { readManifests as readObjects } from './read-manifests.ts';
 import { formatResolvedRecipe } from './resolve.ts';
 

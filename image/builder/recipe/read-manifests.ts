@@ -9,7 +9,7 @@ import {
 import type { ParsedManifest } from '../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import { YamlFaultsError } from '../../../runtime/config/yaml-faults.ts';
 import { BuildError } from '../../base/build-error.ts';
-import type { RecipeManifests } from './manifests-schema.ts';
+import type { RecipeManifests } from './charts-schema.ts';
 import { readInput } from './read-input.ts';
 
 const from = ' (it is relative to the recipe)';

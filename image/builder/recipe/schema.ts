@@ -22,12 +22,11 @@ import { channelSchema } from '../../../runtime/machine/updates/source/channel-i
 import { type ArchitectureName, architectureNames } from '../../base/architecture.ts';
 import { type TargetName, targetNames } from '../targets.ts';
 import { boardSchema } from './board-schema.ts';
-import { chartsSchema, kustomizeSchema } from './charts-schema.ts';
+import { chartsSchema, kustomizeSchema, manifestsSchema } from './charts-schema.ts';
 import { composeSchema } from './compose-schema.ts';
 import { fileSchema } from './file-schema.ts';
 import { guestAgentNames } from './guest-agents.ts';
 import { imageSchema, shipSchema } from './images-schema.ts';
-import { manifestsSchema } from './manifests-schema.ts';
 import { moduleSetNames } from './module-sets.ts';
 import { packageName } from './package-name.ts';
 import { wifiDriverNames } from './wifi-drivers.ts';

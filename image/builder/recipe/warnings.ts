@@ -1,6 +1,6 @@
 /**
  * Warns about settings that are valid, but are risky or have no effect. Also refuses encrypted data without
- * an operator. This last check is possible only after `completeRecipe` has run.
+ * an operator, which is known only after `completeRecipe` has run, and an update source without a window.
  */
 import { BuildError } from '../../base/build-error.ts';
 import { targetOf } from '../targets.ts';
@@ -42,5 +42,19 @@ export function requireOperators({ data, operators }: Pick<Recipe, 'data' | 'ope
   throw new BuildError(
     'recipe',
     'data.encrypt: the image has no operator ("operators: []"), so nobody could open the data of a machine whose TPM is lost. Name an operator, or leave "operators" out to use your own key.',
+  );
+}
+
+/**
+ * A site of one or two machines restarts only in a window. Without one, its update source has no effect.
+ * @throws BuildError `recipe`
+ */
+export function requireWindow({ update, agent: { updates }, cluster }: Recipe): void {
+  const isSmall = (cluster?.expect ?? 3) < 3;
+  if (!isSmall || update.source === undefined || updates?.automatic === false || updates?.windows?.length)
+    return;
+  throw new BuildError(
+    'recipe',
+    'update.source: a restart interrupts a site of one or two machines, so it would never install an update. Say when it may restart, with agent: { updates: { windows: ["02:00-05:00"] } }. To start each update by hand, write automatic: false there.',
   );
 }

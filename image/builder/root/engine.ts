@@ -47,10 +47,9 @@ export function packedPrograms(packageTree: string): readonly PackedProgram[] {
   }));
 }
 
-export type EngineOptions = Pick<BuildContext, 'cache' | 'tools' | 'packageTree'>;
-
 /** Returns the path of the file system. Its directory is named by the hash of everything that affects it. */
-export async function packEngine({ cache, tools, packageTree }: EngineOptions): Promise<string> {
+export async function packEngine(context: Pick<BuildContext, 'cache' | 'tools' | 'packageTree'>) {
+  const { cache, tools, packageTree } = context;
   const packed = packedPrograms(packageTree);
   const key = cacheKey({
     programs: await Promise.all(packed.map(({ source }) => sha256OfFile(source))),

@@ -7,7 +7,7 @@ import { lstat, open, readFile, readlink } from 'node:fs/promises';
 import path from 'node:path';
 import type { Architecture } from '../../base/architecture.ts';
 import { BuildError } from '../../base/build-error.ts';
-import { type ElfNeeds, readElfNeeds } from '../../base/formats/elf/needs.ts';
+import { type ElfNeeds, readElfNeeds } from '../../base/formats/elf/dynamic.ts';
 import { placeCopy } from './place.ts';
 
 /**

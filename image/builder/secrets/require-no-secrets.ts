@@ -19,7 +19,8 @@ export async function requireNoSecrets(
   result: DirectoryNode | Content,
   what: string,
 ): Promise<void> {
-  const found = 'kind' in result ? await findInTree(search, result) : await findInContent(search, result);
+  const found =
+    'kind' in result ? await findInTree(search, result) : await findInStream(search, contentBytes(result));
   if (found !== undefined) throw refusal(what, found);
 }
 
@@ -49,14 +50,10 @@ export function requireNoSecretsInObjects(search: SecretSearch, manifests: Itera
 /** Returns the name of the secret, with the path of its file in the tree. */
 export async function findInTree(search: SecretSearch, tree: DirectoryNode): Promise<string | undefined> {
   for (const { path, node } of walk(tree)) {
-    const found = node.kind === 'file' ? await findInContent(search, node.content) : undefined;
+    const found = node.kind === 'file' ? await findInStream(search, contentBytes(node.content)) : undefined;
     if (found !== undefined) return `${found} in /${path}`;
   }
   return undefined;
-}
-
-function findInContent(search: SecretSearch, content: Content): Promise<string | undefined> {
-  return findInStream(search, contentBytes(content));
 }
 
 export async function findInStream(

@@ -1,5 +1,5 @@
 /** Signs boot programs in the form that firmware requires (Authenticode), and reads such signatures. */
-import { createHash, type X509Certificate } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import {
   decodeChildren,
   encodeContext,
@@ -22,12 +22,6 @@ const imageData = encodeObjectIdentifier('1.3.6.1.4.1.311.2.1.15');
 /** An empty file name. The format requires one, but no program reads it. */
 const imageLink = encodeContext(0, encodeContext(2, encodeDer(0x80)));
 
-export interface ProgramSignature {
-  readonly certificate: X509Certificate;
-  /** True if the signature is valid and the signed digest is that of this program. */
-  readonly isValid: boolean;
-}
-
 /** @param name the program's name for error messages. */
 export function signProgram(identity: SigningIdentity, name: string, program: Uint8Array): Uint8Array {
   try {
@@ -43,7 +37,7 @@ export function signProgram(identity: SigningIdentity, name: string, program: Ui
  * Returns the signer of a program, or null if it is not signed.
  * @throws Error when the signature cannot be read.
  */
-export function readProgramSignature(program: Uint8Array): ProgramSignature | null {
+export function readProgramSignature(program: Uint8Array) {
   const { signature } = splitSignature(program);
   if (signature === null) return null;
   const signed = readSignedContent(signature);
@@ -51,6 +45,7 @@ export function readProgramSignature(program: Uint8Array): ProgramSignature | nu
   const digest = decodeChildren(digestInfo?.content ?? new Uint8Array()).at(1)?.content ?? new Uint8Array();
   return {
     certificate: signed.certificate,
+    /** True if the signature is valid and the signed digest is that of this program. */
     isValid: signed.isValid && digestOf(program).equals(digest),
   };
 }

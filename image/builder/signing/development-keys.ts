@@ -19,30 +19,8 @@ const seed = 'Trivet development keys, version 1: known to everybody, protect no
 const validity = { notBefore: new Date('2026-01-01T00:00:00Z'), notAfter: new Date('2066-01-01T00:00:00Z') };
 const publicExponent = 65537n;
 const primeBytes = 128;
-/**
- * Most candidates are divisible by one of these numbers. Checking that first avoids the slow primality test.
- */
-const smallPrimes = [
-  3n,
-  5n,
-  7n,
-  11n,
-  13n,
-  17n,
-  19n,
-  23n,
-  29n,
-  31n,
-  37n,
-  41n,
-  43n,
-  47n,
-  53n,
-  59n,
-  61n,
-  67n,
-  71n,
-];
+/** Most candidates are divisible by an odd number from 3 to 71. That is quicker to test than primality. */
+const smallDivisors = Array.from({ length: 35 }, (_, index) => BigInt(2 * index + 3));
 /** The start of a PKCS#8 file with an Ed25519 private key (RFC 8410, section 7). */
 const ed25519Prefix = Buffer.from('302e020100300506032b657004220420', 'hex');
 
@@ -105,7 +83,7 @@ async function makeIdentity(name: EnrolmentName): Promise<SigningIdentity> {
 function findPrime(name: string): bigint {
   for (let counter = 0; ; counter += 1) {
     const candidate = candidateOf(`${seed} ${name} ${counter}`);
-    if (smallPrimes.some((prime) => candidate % prime === 0n)) continue;
+    if (smallDivisors.some((divisor) => candidate % divisor === 0n)) continue;
     if ((candidate - 1n) % publicExponent !== 0n && checkPrimeSync(candidate)) return candidate;
   }
 }

@@ -1,7 +1,9 @@
 /** Finds the local clusters of this user, and the process that supervises each of them. */
 
+import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { readTextIfPresent, writeFileDurably } from '../../../runtime/base/files/durable.ts';
 import { orNull } from '../../../runtime/base/or-null.ts';
 import { type ProcessRecord, recordProcess } from '../../../runtime/base/process-identity.ts';
 import { stateDirectory } from '../../../runtime/cli/clusters/running-clusters.ts';
@@ -47,4 +49,20 @@ export function writeRecord(directory: string, pid: number, kubeconfig: UserKube
 /** Returns null if the record is missing, or incomplete after a crash. */
 export function readRecord(directory: string): ClusterRecord | null {
   return orNull(() => JSON.parse(readFileSync(path.join(directory, recordFile), 'utf8')) as ClusterRecord);
+}
+
+export const newSecret = (): string => randomBytes(16).toString('hex');
+
+/**
+ * The enrolment secret of a user's local clusters outlasts `trivet down`, so that the next cluster can
+ * decrypt the Secrets in a backup. A recipe's secret would not do, because those of the examples are public.
+ * The directory must exist, and the caller must hold the lock of the clusters.
+ */
+export function provideLocalSecret(directory: string): string {
+  const file = path.join(directory, 'local-secret');
+  const stored = readTextIfPresent(file) ?? '';
+  if (/^[\da-f]{32}$/.test(stored)) return stored;
+  const secret = newSecret();
+  writeFileDurably(file, secret);
+  return secret;
 }

@@ -12,8 +12,7 @@ import { stateDirectory } from '../../../runtime/cli/clusters/running-clusters.t
 import { BuildError } from '../../base/build-error.ts';
 import { listBorrowed } from './agent-environment.ts';
 import { pathsOf } from './cluster-plan.ts';
-import { readRecord, writeRecord } from './cluster-record.ts';
-import { provideLocalSecret } from './local-secret.ts';
+import { provideLocalSecret, readRecord, writeRecord } from './cluster-record.ts';
 import { type ClusterOptions, prepareCluster } from './prepare-cluster.ts';
 import { endCluster, lockClusters, removeCluster } from './remove-cluster.ts';
 import type { ReadyCluster, SupervisorAnswer, SupervisorRequest } from './supervisor.ts';

@@ -27,9 +27,9 @@ import {
   pathsOf,
   primaryAddresses,
 } from './cluster-plan.ts';
-import { holdDnsSockets, withDnsSockets } from './dns-sockets.ts';
 import type { LocalNetwork } from './local-network.ts';
 import { trimPreload } from './malloc-trim.ts';
+import { holdDnsSockets, withDnsSockets } from './place-compiled.ts';
 import { announceStop, type PowerAction, watchPowerRequests } from './power-requests.ts';
 import { MachineUnits, setBootId, slotEnvironment } from './slots/machine-units.ts';
 import { SlotDisk } from './slots/slot-disk.ts';

@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
 import t from 'tap';
-import { provideLocalSecret } from './local-secret.ts';
+import { provideLocalSecret } from './cluster-record.ts';
 
 t.test('provideLocalSecret keeps one private secret for each user, and replaces a damaged one', async (t) => {
   const folder = t.testdir({ ada: {}, bob: { 'local-secret': 'short' } });

@@ -20,7 +20,6 @@ import { addCertificates } from '../../builder/root/certificates.ts';
 import { placeExpectedFiles } from '../../builder/root/expected-files.ts';
 import { placeCopy, placeDirectory, placeText } from '../../builder/root/place.ts';
 import { hostArchitecture } from '../../builder/tools/tools.ts';
-import { dnsSocketsProgram } from './dns-sockets.ts';
 import { listImageFolders } from './live-change.ts';
 import { placeMallocTrim } from './malloc-trim.ts';
 import {
@@ -30,7 +29,7 @@ import {
   provideNodePrograms,
   providePackages,
 } from './node-programs.ts';
-import { placeCompiled } from './place-compiled.ts';
+import { dnsSocketsProgram, placeCompiled } from './place-compiled.ts';
 
 /** The part of a node's files that comes from the recipe. */
 export interface NodeContent extends Pick<ImagePlan, 'osRelease' | 'certificates' | 'settings'> {

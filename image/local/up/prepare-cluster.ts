@@ -5,7 +5,7 @@ import { parse } from 'yaml';
 import { provideOperatorKey } from '../../../runtime/cluster/operator/operator-key.ts';
 import { openCache } from '../../base/cache/cache.ts';
 import { agentDirectory, type ClusterPlan, pathsOf, replacedSettings } from './cluster-plan.ts';
-import { newSecret } from './local-secret.ts';
+import { newSecret } from './cluster-record.ts';
 import { linkTree } from './node-programs.ts';
 import { placeNodeSystem } from './node-system.ts';
 import { readLocalRecipe } from './read-local-recipe.ts';

@@ -3,18 +3,13 @@ import path from 'node:path';
 import type { Cache } from '../../base/cache/cache.ts';
 import { version } from '../../base/checkout.ts';
 import { resolveApplication } from '../../builder/application/resolve-application.ts';
-import { type ImagePlan, planImage } from '../../builder/plan/plan.ts';
-import { type ParsedRecipe, parseRecipe, readRecipe } from '../../builder/recipe/parse.ts';
+import { planImage } from '../../builder/plan/plan.ts';
+import { parseRecipe, readRecipe } from '../../builder/recipe/parse.ts';
 import { hostArchitecture } from '../../builder/tools/tools.ts';
 import { provideAgent } from './agent-bundles.ts';
 import { makeNodeContent, type NodeContent } from './node-system.ts';
 
-export interface LocalRecipe extends Pick<ParsedRecipe, 'written'> {
-  readonly image: ImagePlan;
-  /** A directory with the agent's bundles. */
-  readonly agent: string;
-  readonly makeContent: () => Promise<NodeContent>;
-}
+export type LocalRecipe = Awaited<ReturnType<typeof readLocalRecipe>>;
 
 const emptyRecipe = `{ name: local, architecture: ${hostArchitecture.name}, target: cloud }`;
 
@@ -23,7 +18,7 @@ export async function readLocalRecipe(
   recipeFile: string | null,
   isApiOnly = false,
   onStep?: (text: string) => void,
-): Promise<LocalRecipe> {
+) {
   const agent = await provideAgent(cache);
   if (recipeFile !== null) onStep?.(`Reading and checking ${recipeFile}.`);
   const parsed =

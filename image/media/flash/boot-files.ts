@@ -61,9 +61,7 @@ export async function readBootFiles(options: BootFileOptions, imageFile: string 
   };
 }
 
-function findFiles({ config, machine }: BootFileOptions): Pick<BootFileOptions, 'config' | 'machine'> & {
-  readonly isBundle: boolean;
-} {
+function findFiles({ config, machine }: BootFileOptions) {
   if (config === undefined || !statSync(config, { throwIfNoEntry: false })?.isDirectory())
     return { config, machine, isBundle: false };
   const beside = path.join(config, machineFileName);

@@ -22,40 +22,12 @@ import {
   readOptional,
   readPrimaryTable,
 } from './image-file.ts';
-import { type InspectedKeys, type InspectedSignature, inspectKeys, inspectSignatures } from './signatures.ts';
+import { inspectKeys, inspectSignatures } from './signatures.ts';
 
-export interface Inspection {
-  readonly sizeBytes: number;
-  readonly diskGuid: string;
-  readonly partitions: readonly InspectedPartition[];
-  readonly kernelImages: readonly InspectedKernelImage[];
-  readonly keys: InspectedKeys;
-  readonly signatures: readonly InspectedSignature[];
-  /** The image itself, the image in other formats, its bills of materials and similar files. */
-  readonly filesBeside: readonly { readonly name: string; readonly sizeBytes: number }[];
-  /** From the lock file beside the image. Null when there is none. */
-  readonly packages: readonly { readonly name: string; readonly version: string }[] | null;
-  readonly kernelVersion: string | null;
-  readonly nodeVersion: string | null;
-}
-
-export interface InspectedPartition {
-  readonly name: string;
-  readonly guid: string;
-  readonly offsetBytes: number;
-  readonly sizeBytes: number;
-}
-
-export interface InspectedKernelImage {
-  readonly name: string;
-  readonly sizeBytes: number;
-  readonly sections: readonly { readonly name: string; readonly sizeBytes: number }[];
-  readonly commandLine: string;
-  readonly rootHash: string | null;
-}
+export type Inspection = Awaited<ReturnType<typeof inspectImage>>;
 
 /** @throws BuildError `not-an-image` when the file is not an image. */
-export async function inspectImage(file: string, cache: Cache): Promise<Inspection> {
+export async function inspectImage(file: string, cache: Cache) {
   await using work = await temporaryDirectory(cache, 'inspecting');
   const image = await openImageFile(file, work.directory);
   const table = await readTable(image);
@@ -93,6 +65,7 @@ export async function inspectImage(file: string, cache: Cache): Promise<Inspecti
     keys: await inspectKeys(image, boot),
     signatures: await inspectSignatures(image, boot),
     filesBeside: await listBeside(image),
+    /** From the lock file beside the image. Null when there is none. */
     packages:
       lock === null
         ? null
@@ -135,7 +108,7 @@ async function readTable(image: ImageFile): Promise<PartitionTable> {
 }
 
 /** The image and the files beside it whose names begin with `baseName`. */
-async function listBeside(image: ImageFile): Promise<Inspection['filesBeside']> {
+async function listBeside(image: ImageFile) {
   const names = (await readdir(image.directory))
     .filter((name) => name.startsWith(`${image.baseName}.`))
     .sort();
@@ -144,7 +117,7 @@ async function listBeside(image: ImageFile): Promise<Inspection['filesBeside']> 
   );
 }
 
-export function readKernelImage(name: string, content: Uint8Array): InspectedKernelImage {
+export function readKernelImage(name: string, content: Uint8Array) {
   const sections = readSections(content);
   const section = sections.find((candidate) => candidate.name === '.cmdline');
   const bytes = section ? content.subarray(section.rawOffset, section.rawOffset + section.virtualSize) : [];

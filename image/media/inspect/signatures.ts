@@ -1,12 +1,12 @@
 /** Finds out who signed the files of an image. */
 import path from 'node:path';
-import { sumsName } from '../../builder/disk/sums.ts';
+import { orNull } from '../../../runtime/base/or-null.ts';
+import { signatureName, sumsName } from '../../builder/disk/sums.ts';
 import { readProgramSignature } from '../../builder/signing/authenticode.ts';
 import { developmentKeys } from '../../builder/signing/development-keys.ts';
 import { readEnrolmentFile } from '../../builder/signing/enrolment.ts';
 import { fingerprintOf, isSignedBy, type KeyKind } from '../../builder/signing/image-keys.ts';
 import { publicKeyFile } from '../../builder/signing/key-files.ts';
-import { signatureName } from '../../builder/signing/sign-sums.ts';
 import type { BootPartition } from './boot-partition.ts';
 import { type ImageFile, readOptional } from './image-file.ts';
 
@@ -63,14 +63,9 @@ export async function inspectSignatures(
 }
 
 function inspectProgram(file: string, content: Uint8Array): InspectedSignature {
-  const nobody = { file, signer: null, fingerprint: null, isValid: false };
-  try {
-    const signature = readProgramSignature(content);
-    if (signature === null) return nobody;
-    const { certificate, isValid } = signature;
-    return { file, signer: certificate.subject, fingerprint: fingerprintOf(certificate), isValid };
-  } catch {
-    // The signature is damaged. `trivet verify` says how.
-    return nobody;
-  }
+  // If the signature is damaged, `trivet verify` says how.
+  const signature = orNull(() => readProgramSignature(content));
+  if (signature === null) return { file, signer: null, fingerprint: null, isValid: false };
+  const { certificate, isValid } = signature;
+  return { file, signer: certificate.subject, fingerprint: fingerprintOf(certificate), isValid };
 }

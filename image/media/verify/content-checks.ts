@@ -106,7 +106,10 @@ async function checkEnrolment(
 }
 
 async function checkPrograms(options: ContentOptions, boot: BootPartition): Promise<readonly CheckResult[]> {
-  const expected = await attemptKey(() => expectedCertificate(boot, options.keys));
+  // A damaged certificate in the image fails the check. One that the user has named stops the command.
+  const expected = await expectedCertificate(boot, options.keys).catch((error: unknown) =>
+    error instanceof BuildError ? Promise.reject(error) : null,
+  );
   if (expected === null) {
     return [
       failed(
@@ -134,19 +137,6 @@ async function checkPrograms(options: ContentOptions, boot: BootPartition): Prom
   }
   if (results.length === 0) return [failed('boot programs', 'there are none', fetchAgain)];
   return results;
-}
-
-/**
- * Returns null if a certificate in the image is damaged, so that the check fails. If the damaged certificate
- * is one that the user has named, this is a usage error, and the command stops.
- */
-async function attemptKey<Key>(work: () => Promise<Key>): Promise<Key | null> {
-  try {
-    return await work();
-  } catch (error) {
-    if (error instanceof BuildError) throw error;
-    return null;
-  }
 }
 
 function programProblem(content: Uint8Array, expected: X509Certificate): string | null {

@@ -1,10 +1,9 @@
 /** Compares the image and the files beside it with SHA256SUMS, and checks the signature of SHA256SUMS. */
 import { existsSync } from 'node:fs';
 import path from 'node:path';
-import { parseSums, sumsName } from '../../builder/disk/sums.ts';
+import { parseSums, signatureName, sumsName } from '../../builder/disk/sums.ts';
 import { sha256OfFile } from '../../builder/disk/write-disk.ts';
 import { isSignedBy } from '../../builder/signing/image-keys.ts';
-import { signatureName } from '../../builder/signing/sign-sums.ts';
 import { type ImageFile, readOptional } from '../inspect/image-file.ts';
 import { expectedPublicKey, type KeySource } from './expected-keys.ts';
 import { type CheckResult, failed, fetchAgain, passed, runCheck } from './result.ts';

@@ -1,9 +1,8 @@
 /** Three booted machines that serve a page, and update themselves from a web server on the host. */
 import path from 'node:path';
 import type { Test } from 'tap';
-import { findForward } from '../../../image/local/qemu/lab/find-forward.ts';
 import type { Lab } from '../../../image/local/qemu/lab/lab.ts';
-import { putKey, waitForHa } from '../../../image/local/qemu/lab/observe.ts';
+import { findForward, putKey, waitForHa } from '../../../image/local/qemu/lab/observe.ts';
 import { waitUntil } from '../../../image/local/qemu/lab/wait.ts';
 import type { BootImage } from '../../../image/local/qemu/machine/image.ts';
 import type { Machine } from '../../../image/local/qemu/machine/machine.ts';

@@ -1,6 +1,5 @@
 import t from 'tap';
-import { decodeDeviceTree, encodeDeviceTree } from './device-tree.ts';
-import { overlayBetween } from './overlay.ts';
+import { decodeDeviceTree, encodeDeviceTree, overlayBetween } from './device-tree.ts';
 
 const treeOf = (nodes: Record<string, Record<string, string>>) =>
   new Map(

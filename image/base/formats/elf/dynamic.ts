@@ -3,7 +3,7 @@
  * and the symbols that the relocations refer to.
  */
 import { decodeRecord } from '../../../../runtime/base/formats/struct.ts';
-import { type ElfFile, fileOffsetOf, segmentsOf } from './file.ts';
+import { type ElfFile, fileOffsetOf, readElf, segmentsOf, stringAt } from './file.ts';
 import * as layout from './layout.ts';
 import { type ElfSymbol, symbolReader } from './symbols.ts';
 
@@ -66,4 +66,26 @@ export function dynamicSymbols(file: ElfFile, table: DynamicTable): (index: numb
   if (symbols === undefined || strings === undefined)
     throw new RangeError('an ELF file has no dynamic symbols');
   return symbolReader(file, fileOffsetOf(file, symbols), fileOffsetOf(file, strings));
+}
+
+export interface ElfNeeds {
+  /** File names, such as `libc.so.6`. */
+  readonly libraries: readonly string[];
+  /** The path of the dynamic loader, or null for a library or a static program. */
+  readonly interpreter: string | null;
+}
+
+/** Returns the libraries and the loader, or null when the file is not ELF. */
+export function readElfNeeds(bytes: Uint8Array): ElfNeeds | null {
+  const file = readElf(bytes);
+  if (file === null) return null;
+  const interpreter = segmentsOf(file, 'interpreter')[0];
+  const table = readDynamicTable(file);
+  const strings = table === null ? undefined : dynamicValue(table, 'stringTable');
+  const names = table?.get(layout.dynamicTag.needed) ?? [];
+  return {
+    libraries:
+      strings === undefined ? [] : names.map((name) => stringAt(bytes, fileOffsetOf(file, strings) + name)),
+    interpreter: interpreter ? stringAt(bytes, interpreter.fileOffset) : null,
+  };
 }

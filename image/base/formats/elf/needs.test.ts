@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import t from 'tap';
-import { readElfNeeds } from './needs.ts';
+import { readElfNeeds } from './dynamic.ts';
 
 t.test('readElfNeeds finds the libraries and the loader of a program', async (t) => {
   const needs = readElfNeeds(readFileSync(process.execPath));

@@ -104,13 +104,8 @@ function tableClusters(entries: number): number {
   return Math.max(1, Math.ceil(entries / layout.entriesPerTable));
 }
 
-interface L2 {
-  readonly tables: readonly { readonly l1Index: number; readonly bytes: Uint8Array }[];
-  readonly start: number;
-}
-
 /** Makes the L2 tables: one for each entry of L1 that has a cluster. */
-function encodeL2(clusters: readonly Cluster[], start: number): L2 {
+function encodeL2(clusters: readonly Cluster[], start: number) {
   const tables = new Map<number, Buffer>();
   for (const cluster of clusters) {
     const l1Index = Math.floor(cluster.index / layout.entriesPerTable);
@@ -128,7 +123,7 @@ function l2Entry({ offset, sizeBytes, isCompressed }: Cluster): bigint {
   return layout.compressedFlag | (BigInt(sectors) << layout.compressedSectorsShift) | BigInt(offset);
 }
 
-function encodeL1(virtualSize: number, l2: L2): Uint8Array {
+function encodeL1(virtualSize: number, l2: ReturnType<typeof encodeL2>): Uint8Array {
   const bytes = Buffer.alloc(tableClusters(l1Entries(virtualSize)) * layout.clusterSize);
   l2.tables.forEach(({ l1Index }, position) => {
     const offset = l2.start + position * layout.clusterSize;

@@ -47,16 +47,10 @@ export function encodeFooter({ sizeBytes, uuid, date }: VhdOptions): Uint8Array 
   return encodeRecord(layout.footer, layout.footerSize, { ...record, checksum }, true);
 }
 
-interface Geometry {
-  readonly cylinders: number;
-  readonly heads: number;
-  readonly sectorsPerTrack: number;
-}
-
 /** Computes the disk geometry by the specification's appendix "CHS Calculation". */
-function geometryOf(totalSectors: number): Geometry {
+function geometryOf(totalSectors: number) {
   const sectors = Math.min(totalSectors, 65535 * 16 * 255);
-  const shape = (sectorsPerTrack: number, heads: number): Geometry => ({
+  const shape = (sectorsPerTrack: number, heads: number) => ({
     cylinders: Math.floor(Math.floor(sectors / sectorsPerTrack) / heads),
     heads,
     sectorsPerTrack,

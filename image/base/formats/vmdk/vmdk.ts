@@ -20,6 +20,7 @@ export interface VmdkOptions {
  */
 export class VmdkWriter {
   readonly #options: VmdkOptions;
+  /** The tables are written as they are in memory, because all supported hosts are little-endian. */
   readonly #directory: Uint32Array;
   #table = new Uint32Array(layout.entriesPerTable);
   /** The number of the table for the current grains. Null before the first grain. */
@@ -59,7 +60,7 @@ export class VmdkWriter {
   /** The last table, the directory, the footer and the end marker. */
   end(): Uint8Array {
     const parts = this.#tableIndex === null ? [] : this.#endTable();
-    const directory = littleEndian(this.#directory);
+    const directory = new Uint8Array(this.#directory.buffer);
     const sectors = Math.ceil(directory.length / layout.sectorSize);
     parts.push(...this.#take([encodeMarker(layout.markerKind.directory, sectors)]));
     const directoryOffset = BigInt(this.#nextSector);
@@ -71,7 +72,7 @@ export class VmdkWriter {
   #endTable(): Uint8Array[] {
     const marker = this.#take([encodeMarker(layout.markerKind.table, layout.tableSectors)]);
     this.#directory[this.#tableIndex!] = this.#nextSector;
-    const table = this.#take([littleEndian(this.#table)]);
+    const table = this.#take([new Uint8Array(this.#table.buffer)]);
     this.#table = new Uint32Array(layout.entriesPerTable);
     return [...marker, ...table];
   }
@@ -136,12 +137,4 @@ function describe({ fileName, capacityBytes, contentId }: VmdkOptions): string {
 
 function encodeMarker(kind: number, sectors: number): Uint8Array {
   return encodeRecord(layout.marker, layout.sectorSize, { sectors: BigInt(sectors), sizeBytes: 0, kind });
-}
-
-function littleEndian(numbers: Uint32Array): Uint8Array {
-  const bytes = Buffer.alloc(numbers.length * 4);
-  numbers.forEach((number, index) => {
-    bytes.writeUInt32LE(number, index * 4);
-  });
-  return bytes;
 }

@@ -10,15 +10,11 @@ import { hostArchitecture } from '../../tools/tools.ts';
 import { type ApplicationContext, notLocked } from '../context.ts';
 import { runRenderer } from './run-renderer.ts';
 
-export interface Kustomize {
-  readonly packages: readonly Package[];
-  /** Returns the objects as YAML. The folder is relative to the recipe. */
-  readonly build: (folder: string) => Promise<string>;
-}
+export type Kustomize = Awaited<ReturnType<typeof openKustomize>>;
 
 const fileNames = ['kustomization.yaml', 'kustomization.yml', 'Kustomization'];
 
-export async function openKustomize(context: ApplicationContext): Promise<Kustomize> {
+export async function openKustomize(context: ApplicationContext) {
   const { cache, offline, lock, directory, environment } = context;
   const packages = lock === null ? await newestPackages(context) : lock.kustomize?.packages;
   if (packages === undefined) throw notLocked();
@@ -33,6 +29,7 @@ export async function openKustomize(context: ApplicationContext): Promise<Kustom
     path.join(usr, 'lib', hostArchitecture.multiarch),
     path.join(usr, 'bin/kustomize'),
   ];
+  /** Returns the objects as YAML. The folder is relative to the recipe. */
   const build = async (name: string): Promise<string> => {
     const folder = path.resolve(directory, name);
     if (!fileNames.some((file) => existsSync(path.join(folder, file))))
@@ -53,9 +50,6 @@ export async function openKustomize(context: ApplicationContext): Promise<Kustom
 }
 
 function newestPackages({ cache, offline }: ApplicationContext): Promise<readonly Package[]> {
-  return resolveRequest(
-    cache,
-    { architecture: hostArchitecture.debian, names: ['kustomize', 'libc6'] },
-    offline,
-  );
+  const request = { architecture: hostArchitecture.debian, names: ['kustomize', 'libc6'] };
+  return resolveRequest(cache, request, offline);
 }

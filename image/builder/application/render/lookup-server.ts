@@ -18,19 +18,11 @@ export interface Lookup {
   readonly found: Manifest | undefined;
 }
 
-export interface LookupServer extends Disposable {
-  /** Has a random path, because the objects can contain the user's passwords. */
-  readonly url: string;
-  readonly lookups: readonly Lookup[];
-}
-
 const notFound = { apiVersion: 'v1', kind: 'Status', status: 'Failure', reason: 'NotFound', code: 404 };
 const resourceOf = ({ kind }: ApiKind): string => `${kind.toLowerCase()}s`;
 
-export async function serveLookups(
-  kinds: readonly ApiKind[],
-  objects: readonly Manifest[],
-): Promise<LookupServer> {
+export async function serveLookups(kinds: readonly ApiKind[], objects: readonly Manifest[]) {
+  // The path is random, because the objects can contain the user's passwords.
   const prefix = `/${randomUUID()}`;
   const lookups: Lookup[] = [];
   const answer = (path: string): object | undefined => {

@@ -6,7 +6,7 @@ import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
 import { architectureOf } from '../../../base/architecture.ts';
-import { readElfNeeds } from '../../../base/formats/elf/needs.ts';
+import { readElfNeeds } from '../../../base/formats/elf/dynamic.ts';
 import { hostArchitecture } from '../../tools/tools.ts';
 import { loaderPath, relocateLoader, relocateProgram } from './relocate.ts';
 

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { compareVersions } from '../../../../runtime/base/version-order.ts';
-import { versionKey } from './version-key.ts';
+import { versionKey } from './section.ts';
 
 t.test('versionKey orders versions as systemd-boot does', async (t) => {
   const parts = ['', '0', '9', '10', 'a', 'B', '.', '-', '~'];

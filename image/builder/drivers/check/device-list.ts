@@ -9,12 +9,6 @@ export interface Device {
   readonly prefix?: string;
 }
 
-export interface DeviceList {
-  readonly devices: readonly Device[];
-  /** The numbers of the lines of `lspci` that have no IDs. */
-  readonly linesWithoutIds: readonly number[];
-}
-
 const buses = 'pci|usb|of|acpi|platform|virtio|vmbus|xen|sdio|hid|i2c|spi|mdio|scsi|amba|serio|pnp|cpu';
 const modalias = new RegExp(`(?:^|[\\s="']|modalias:)((?:${buses}):[^\\s"']+)`);
 const pciAddress = /^[>\s]*(?:[\da-f]{4,5}:)?[\da-f]{2}:[\da-f]{2}\.[0-7] /i;
@@ -35,8 +29,9 @@ const usbInterfaces = [
 ] as const;
 
 /** Skips all other lines, such as prompts and the details of `lspci -v`. */
-export function parseDeviceList(text: string): DeviceList {
+export function parseDeviceList(text: string) {
   const devices = new Map<string, Device>();
+  // The numbers of the lines of `lspci` that have no IDs.
   const linesWithoutIds: number[] = [];
   for (const [index, line] of text.split('\n').entries()) {
     const isPci = pciAddress.test(line);

@@ -5,14 +5,6 @@ import type { Device } from './device-list.ts';
 
 export type Purpose = 'disk' | 'network' | 'watchdog' | 'frequency' | 'other';
 
-export interface Needs {
-  readonly purpose: Purpose;
-  /** The modules that match the device, even if they are built in. Empty if the kernel has no driver. */
-  readonly drivers: readonly string[];
-  /** Modules for the devices that these drivers create, and for the device's bus. */
-  readonly partners: readonly string[];
-}
-
 /** Devices that a built-in driver turns into other devices. */
 const parents: readonly (readonly [RegExp, string])[] = [
   [/^pci:v00001AF4d000010(00|41)/, 'virtio_net'],
@@ -60,7 +52,11 @@ const purposes: readonly (readonly [Purpose, RegExp | null, (file: string) => bo
   ['frequency', null, below('cpufreq')],
 ];
 
-export function findDrivers(index: ModuleIndex, device: Device): Needs {
+/**
+ * `drivers` are the modules that match the device, even if they are built in. `partners` are the modules for
+ * the devices that these drivers create, and for the device's bus.
+ */
+export function findDrivers(index: ModuleIndex, device: Device) {
   const builtin = new Map(index.builtin.split('\n').map((file) => [moduleName(file), file]));
   const fileOf = (name: string): string => index.files.get(name) ?? builtin.get(name) ?? '';
   const aliases = [...index.aliases, ...builtinAliases.filter(({ module }) => builtin.has(module))];

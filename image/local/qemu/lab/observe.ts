@@ -1,6 +1,7 @@
 /** Sends requests to the agents in the machines. */
 import type { ClusterStatus, NodeInfo, NodeStatus } from '../../../../runtime/admin/protocol.ts';
 import type { Machine } from '../machine/machine.ts';
+import type { Forward, Gateway } from './gateway.ts';
 import { waitUntil } from './wait.ts';
 
 /**
@@ -111,4 +112,16 @@ export async function findLeader(machines: readonly Machine[], status: ClusterSt
       return machines[index] ?? null;
     },
   );
+}
+
+/** Finds the host's ports for a machine. A busy one is asked repeatedly. Rejects with `WaitError`. */
+export function findForward(gateway: Gateway, machine: Machine): Promise<Forward> {
+  let own: readonly string[] = [];
+  const what = `the router forwards a port to ${machine.name}`;
+  const report = (): string => `The machine has these addresses: ${own.join(', ') || 'none'}`;
+  return waitUntil({ what, limitSeconds: 600, pauseMilliseconds: 2_000, report }, async () => {
+    const status = await askStatus(machine);
+    own = status?.nodes.find(({ id }) => id === status.self.id)?.hosts ?? [];
+    return gateway.forwards.find(({ address }) => own.includes(address)) ?? null;
+  });
 }

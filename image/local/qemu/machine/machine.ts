@@ -10,6 +10,7 @@ import path from 'node:path';
 import type { Duplex, Readable } from 'node:stream';
 import { connectAdmin } from '../../../../runtime/admin/client.ts';
 import type { AdminArguments, AdminMethod, AdminResult } from '../../../../runtime/admin/methods.ts';
+import { within } from '../../../../runtime/base/within.ts';
 import { openCache } from '../../../base/cache/cache.ts';
 import { acceleratorFor, detectAccelerator } from './accelerator.ts';
 import { AdminRelay } from './admin-relay.ts';
@@ -289,12 +290,7 @@ export class Machine {
     if (!running) return;
     this.#expectedEnd = 'power off';
     await running.control.execute('system_powerdown');
-    const timeout = new MachineError('timeout', `${this.name} did not shut down.\n`);
-    await withLimit(running.ended, powerOffLimitMilliseconds, () => {
-      this.#expectedEnd = null;
-      timeout.message += this.report();
-      return timeout;
-    });
+    await this.#untilEnded(running, powerOffLimitMilliseconds, 'shut down');
   }
 
   /**
@@ -305,10 +301,17 @@ export class Machine {
     const running = this.#running;
     if (!running) return;
     this.#expectedEnd = 'restart';
-    await withLimit(running.ended, limitMilliseconds, () => {
+    await this.#untilEnded(running, limitMilliseconds, 'restart');
+  }
+
+  /** The limit is measured with `OwnTime`, so that an overloaded host does not shorten it. */
+  async #untilEnded({ ended }: Running, limitMilliseconds: number, action: string): Promise<void> {
+    const time = new OwnTime();
+    while ((await within(limitCheckMilliseconds, ended)) === null) {
+      if (time.seconds() * 1000 < limitMilliseconds) continue;
       this.#expectedEnd = null;
-      return new MachineError('timeout', `${this.name} did not restart.\n${this.report()}`);
-    });
+      throw new MachineError('timeout', `${this.name} did not ${action}.\n${this.report()}`);
+    }
   }
 
   /** Presses a key of the keyboard. QEMU's names for keys are `spc`, `down`, `ret` and so on. */
@@ -425,20 +428,4 @@ export class Machine {
     });
     return { process: child, control: new QmpClient(child.stdio[controlDescriptor] as Duplex), ended };
   }
-}
-
-/**
- * Rejects with the result of `makeError` if `work` takes longer than the limit. The limit is measured with
- * `OwnTime`, so that an overloaded host does not shorten it.
- */
-function withLimit(work: Promise<void>, milliseconds: number, makeError: () => Error): Promise<void> {
-  const time = new OwnTime();
-  return new Promise((resolve, reject) => {
-    const timer = setInterval(() => {
-      if (time.seconds() * 1000 < milliseconds) return;
-      clearInterval(timer);
-      reject(makeError());
-    }, limitCheckMilliseconds);
-    work.then(resolve, reject).finally(() => clearInterval(timer));
-  });
 }

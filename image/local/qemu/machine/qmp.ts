@@ -4,7 +4,9 @@
  */
 import type { Duplex } from 'node:stream';
 import { LineSplitter } from '../../../../runtime/admin/protocol.ts';
+import { realClock } from '../../../../runtime/base/clock.ts';
 import { orNull } from '../../../../runtime/base/or-null.ts';
+import { withTimeLimit } from '../../../../runtime/base/within.ts';
 import { MachineError } from './machine-error.ts';
 
 /**
@@ -19,15 +21,9 @@ interface QmpMessage {
   readonly error?: { readonly desc: string };
 }
 
-interface Waiting {
-  readonly resolve: (value: unknown) => void;
-  readonly reject: (error: MachineError) => void;
-  readonly timer: NodeJS.Timeout;
-}
-
 export class QmpClient {
   readonly #channel: Duplex;
-  readonly #waiting = new Map<number, Waiting>();
+  readonly #waiting = new Map<number, PromiseWithResolvers<unknown>>();
   readonly #greeted = Promise.withResolvers<void>();
   #nextId = 1;
   #hasEnded = false;
@@ -55,14 +51,11 @@ export class QmpClient {
     if (this.#hasEnded) return Promise.reject(new MachineError('ended', 'QEMU has ended'));
     const id = this.#nextId;
     this.#nextId += 1;
-    return new Promise((resolve, reject) => {
-      const timer = setTimeout(() => {
-        this.#waiting.delete(id);
-        reject(new MachineError('timeout', `QEMU did not answer "${command}"`));
-      }, answerLimitMilliseconds);
-      this.#waiting.set(id, { resolve, reject, timer });
-      this.#channel.write(`${JSON.stringify({ execute: command, arguments: parameters, id })}\n`);
-    });
+    const answer = Promise.withResolvers<unknown>();
+    this.#waiting.set(id, answer);
+    this.#channel.write(`${JSON.stringify({ execute: command, arguments: parameters, id })}\n`);
+    const whyLate = () => new MachineError('timeout', `QEMU did not answer "${command}"`);
+    return withTimeLimit(realClock, answerLimitMilliseconds, answer.promise, whyLate);
   }
 
   #onLine(line: string): void {
@@ -71,7 +64,6 @@ export class QmpClient {
     const waiting = message?.id === undefined ? undefined : this.#waiting.get(message.id);
     if (!message || !waiting) return;
     this.#waiting.delete(message.id as number);
-    clearTimeout(waiting.timer);
     if (message.error) waiting.reject(new MachineError('qmpFailed', `QEMU says: ${message.error.desc}`));
     else waiting.resolve(message.return);
   }
@@ -80,10 +72,7 @@ export class QmpClient {
     this.#hasEnded = true;
     const error = new MachineError('ended', 'QEMU has ended');
     this.#greeted.reject(error);
-    for (const waiting of this.#waiting.values()) {
-      clearTimeout(waiting.timer);
-      waiting.reject(error);
-    }
+    for (const waiting of this.#waiting.values()) waiting.reject(error);
     this.#waiting.clear();
   }
 }

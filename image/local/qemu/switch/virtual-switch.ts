@@ -7,8 +7,7 @@
 import { rmSync } from 'node:fs';
 import net from 'node:net';
 import path from 'node:path';
-import { addressesOf, type FrameError, FrameReader, isGroupAddress, lengthBytes } from './frames.ts';
-import { leaseIn } from './leases.ts';
+import { addressesOf, type FrameError, FrameReader, isGroupAddress, leaseIn, lengthBytes } from './frames.ts';
 
 /** A frame is lost if it would make the queue of its port longer than this. */
 const fullQueueBytes = 1024 * 1024;

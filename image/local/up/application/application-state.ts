@@ -1,5 +1,7 @@
 /** The state of the application in a local cluster, with which `trivet up` ends. Pure. */
 
+import { oneLine } from '../../../../runtime/base/terminal-output.ts';
+import { describeVerdict } from '../../../../runtime/components/manifests/state/describe-verdict.ts';
 import type { Verdict } from '../../../../runtime/components/manifests/state/verdicts.ts';
 import {
   applicationProblems,
@@ -80,4 +82,37 @@ function stateOfJob({ status }: Job): Partial<WorkloadState> {
   const has = (type: string) => status?.conditions?.some((one) => one.type === type && one.status === 'True');
   if (has('Failed')) return { state: 'failing', problem: 'It has failed.' };
   return has('Complete') ? {} : { state: 'starting', problem: 'It has not finished.' };
+}
+
+/** Words the state for the end of `trivet up`, in paragraphs, each after an empty line. */
+export function formatApplication({
+  release,
+  isApplied,
+  unapplied,
+  workloads,
+  addresses,
+}: ApplicationState): readonly string[] {
+  const notes = [
+    ...(release?.outcome === 'stopped' ? [describeVerdict(release)] : []),
+    ...unapplied.map((text) => `Not applied yet: ${text}`),
+    ...(isApplied || unapplied.length > 0 ? [] : ['The manifests are not applied yet.']),
+  ];
+  const states = workloads.map(
+    ({ name, state, problem, command }) =>
+      [name, state === 'ready' ? state : `${state}: ${problem}${command && ` See: ${command}`}`] as const,
+  );
+  return [
+    ...paragraph('Application:', [...columns(states), ...notes]),
+    ...paragraph('Addresses:', columns(addresses.map(({ name, text }) => [name, text]))),
+  ];
+}
+
+function columns(rows: readonly (readonly [string, string])[]): readonly string[] {
+  const width = rows.reduce((widest, [name]) => Math.max(widest, name.length), 0);
+  return rows.map(([name, text]) => `${name.padEnd(width)}  ${text}`);
+}
+
+/** The messages of pods can have control characters. */
+function paragraph(heading: string, lines: readonly string[]): readonly string[] {
+  return lines.length === 0 ? [] : ['', heading, ...lines.map((line) => `  ${oneLine(line)}`)];
 }

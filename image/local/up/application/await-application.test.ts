@@ -1,7 +1,6 @@
 import t from 'tap';
-import { type ApplicationState, describeWorkloads } from './application-state.ts';
+import { type ApplicationState, describeWorkloads, formatApplication } from './application-state.ts';
 import { awaitApplication } from './await-application.ts';
-import { formatApplication } from './format-application.ts';
 
 const metadata = { namespace: 'default', name: 'web' };
 const crashed = { name: 'web', state: { terminated: { exitCode: 3 } } };

@@ -1,4 +1,4 @@
-/** The format of `/usr/lib/trivet/boot-loader/`, which `image/builder/boot/root-loader.ts` writes. */
+/** The format of `/usr/lib/trivet/boot-loader/`, which `image/builder/boot/uefi.ts` writes. */
 import * as z from 'zod';
 
 /** The signed systemd-boot. */

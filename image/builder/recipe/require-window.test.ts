@@ -1,6 +1,6 @@
 import t from 'tap';
-import type { Recipe } from '../recipe/schema.ts';
-import { requireWindow } from './require-window.ts';
+import type { Recipe } from './schema.ts';
+import { requireWindow } from './warnings.ts';
 
 const check =
   (expect: number, updates: object, source: string | null = 'https://updates.example/') =>
