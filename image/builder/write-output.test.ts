@@ -1,6 +1,7 @@
 import { statSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
+import { checkout } from '../base/checkout.ts';
 import { planImage } from './plan/plan.ts';
 import { readRecipe } from './recipe/parse.ts';
 import { addUpdateRoot } from './signing/build-keys.ts';
@@ -22,7 +23,8 @@ const options = {
   outputDirectory,
   signer,
   plan: planImage(parsed, '1'),
-  inputs: { lock: {} },
+  checkout,
+  lock: {},
 } as unknown as PublishOptions;
 
 t.test('the report of a build names the update source without its credentials', async (t) => {

@@ -54,22 +54,18 @@ export function run(
       env: options.env ?? buildEnvironment(),
       stdio: ['ignore', 'pipe', 'pipe'],
     });
-    let stdout = '';
-    let stderr = '';
+    const result = { stdout: '', stderr: '' };
     let both = '';
-    child.stdout.setEncoding('utf8').on('data', (text: string) => {
-      stdout += text;
-      both = `${both}${text}`.slice(-maxShownCharacters);
-    });
-    child.stderr.setEncoding('utf8').on('data', (text: string) => {
-      stderr += text;
-      both = `${both}${text}`.slice(-maxShownCharacters);
-    });
-    if (options.onLine)
-      for (const input of [child.stdout, child.stderr]) createInterface({ input }).on('line', options.onLine);
+    for (const name of ['stdout', 'stderr'] as const) {
+      child[name].setEncoding('utf8').on('data', (text: string) => {
+        result[name] += text;
+        both = `${both}${text}`.slice(-maxShownCharacters);
+      });
+      if (options.onLine) createInterface({ input: child[name] }).on('line', options.onLine);
+    }
     child.on('error', (cause) => reject(startFailure(shown, options.cwd, cause)));
     child.on('close', (code, signal) => {
-      if (code === 0) resolve({ stdout, stderr });
+      if (code === 0) resolve(result);
       else reject(runFailure([shown, ...commandArguments], signal ?? `exit code ${code}`, both));
     });
   });

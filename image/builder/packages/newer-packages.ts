@@ -18,22 +18,12 @@ export interface NewerPackage {
   readonly security: boolean;
 }
 
-export interface PackageReport {
-  readonly checked: number;
-  /** When Debian signed its list of security updates. */
-  readonly securityListDate: string;
-  readonly packages: readonly NewerPackage[];
-  readonly warnings: readonly string[];
-}
+export type PackageReport = Awaited<ReturnType<typeof findNewerPackages>>;
 
 /**
  * @throws BuildError `packages`, also without a security mirror: "nothing is newer" would then be a guess.
  */
-export async function findNewerPackages(
-  cache: Cache,
-  mirrors: Mirrors,
-  installed: readonly Package[],
-): Promise<PackageReport> {
+export async function findNewerPackages(cache: Cache, mirrors: Mirrors, installed: readonly Package[]) {
   const { suites, warnings } = await readSuites(mirrors, [
     `${release}-updates`,
     ...(installed.some(isBackport) ? [backports] : []),
@@ -58,6 +48,7 @@ export async function findNewerPackages(
   packages.sort((a, b) => Number(b.security) - Number(a.security) || (a.name < b.name ? -1 : 1));
   return {
     checked: distinct.length,
+    /** When Debian signed its list of security updates. */
     securityListDate: security.release.date.toISOString(),
     packages,
     warnings,

@@ -16,14 +16,13 @@ import type { GuestAgent } from '../recipe/guest-agents.ts';
 import { addonFolders, addonInputs, placeAddonFiles, selectAddonPrograms } from './addon-files.ts';
 import { placePublicAuthorities } from './certificates.ts';
 import { placeEngine } from './engine.ts';
-import { placeExpectedFiles } from './expected-files.ts';
 import { guestFileDirectories, placeGuestAgents } from './guests/place-guest-agents.ts';
 import { addLibraries } from './libraries.ts';
 import { parseAssignments, readList } from './list-file.ts';
 import { type KernelModules, kernelFileOf, moduleDirectory } from './modules.ts';
 import { placeCopy, placeLink, placeText, placeTree } from './place.ts';
 import { listTree, selectPaths } from './select.ts';
-import { placeSkeleton } from './skeleton.ts';
+import { placeExpectedFiles, placeSkeleton } from './skeleton.ts';
 
 const ownFiles = fileURLToPath(new URL('./files', import.meta.url));
 const encryptedFiles = fileURLToPath(new URL('./encrypted-data/files', import.meta.url));

@@ -2,7 +2,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import path from 'node:path';
 import t from 'tap';
-import { placeExpectedFiles } from './expected-files.ts';
+import { placeExpectedFiles } from './skeleton.ts';
 
 const script = path.join(import.meta.dirname, 'files/usr/lib/trivet/prepare-directories');
 const skip = spawnSync('unshare', ['--mount', 'true']).status !== 0 && 'needs a mount namespace';

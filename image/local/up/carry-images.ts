@@ -8,7 +8,7 @@ import { canonicalName } from '../../../runtime/components/images/store/record.t
 import { wantedBy, wantingLists } from '../../../runtime/components/images/system/wanted-images.ts';
 import { earlierImagesOf, readRootImages } from '../../../runtime/kubernetes/node/engine/root-images.ts';
 import { imagesDirectory } from '../../builder/containers/make-images.ts';
-import { listAll } from './cluster-api.ts';
+import { listAll } from './list-objects.ts';
 
 /** @param read gets a path of the API */
 export async function readWantedImages(read: (path: string) => Promise<unknown>): Promise<readonly string[]> {

@@ -28,8 +28,9 @@ import type { ConfigMap } from '../../../runtime/kubernetes/api/schemas/generate
 import { resources } from '../../../runtime/kubernetes/client/object-ref.ts';
 import { prepareAddonTrial } from './addon-trial.ts';
 import { carryImages, readWantedImages } from './carry-images.ts';
-import { type ClusterApi, listAll, openClusterApi } from './cluster-api.ts';
+import { type ClusterApi, openClusterApi } from './cluster-api.ts';
 import { type ClusterPlan, pathsOf } from './cluster-plan.ts';
+import { listAll } from './list-objects.ts';
 import { exchangeFiles, planLiveChange } from './live-change.ts';
 import type { ControlledCluster } from './local-cluster.ts';
 import { stalePodsIn } from './stale-pods.ts';

@@ -17,8 +17,8 @@ import { warnAboutImagePackages } from '../../builder/packages/package-warnings.
 import type { ImagePlan } from '../../builder/plan/plan.ts';
 import { debianPackagesOf } from '../../builder/recipe/images-schema.ts';
 import { addCertificates } from '../../builder/root/certificates.ts';
-import { placeExpectedFiles } from '../../builder/root/expected-files.ts';
 import { placeCopy, placeDirectory, placeText } from '../../builder/root/place.ts';
+import { placeExpectedFiles } from '../../builder/root/skeleton.ts';
 import { hostArchitecture } from '../../builder/tools/tools.ts';
 import { listImageFolders } from './live-change.ts';
 import { placeMallocTrim } from './malloc-trim.ts';

@@ -4,7 +4,7 @@
  */
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
-import { isUpdate, storedBytes, type UpdateManifest } from '../../../runtime/machine/updates/format.ts';
+import { isUpdate, storedBytes } from '../../../runtime/machine/updates/format.ts';
 import { readUnverified } from '../../../runtime/machine/updates/open-update.ts';
 import { isPatch } from '../../../runtime/machine/updates/patch-format.ts';
 import { openSource, type UpdateSource } from '../../../runtime/machine/updates/update-file.ts';
@@ -14,22 +14,7 @@ import { isSignedBy } from '../../builder/signing/image-keys.ts';
 import { publicKeyFile } from '../../builder/signing/key-files.ts';
 import { readOptional } from './image-file.ts';
 
-export interface InspectedUpdate
-  extends Pick<UpdateManifest, 'name' | 'version' | 'architecture' | 'target' | 'rootHash'> {
-  readonly sizeBytes: number;
-  /** The version that a machine must run to install this patch. Null for a full update. */
-  readonly from: { readonly version: string; readonly rootHash: string } | null;
-  /** The fingerprint of the keys that a machine must have to decrypt the file. Null for a plain file. */
-  readonly encryptedFor: string | null;
-  /** Null if another key signed the manifest, or if the manifest was changed after signing. */
-  readonly signedBy: 'image.pub' | 'the development keys' | null;
-  readonly parts: readonly {
-    readonly name: string;
-    readonly sizeBytes: number;
-    /** The size in the file. */
-    readonly storedBytes: number;
-  }[];
-}
+export type InspectedUpdate = Awaited<ReturnType<typeof describe>>;
 
 /**
  * Returns null if the file is neither an update nor a patch.
@@ -48,7 +33,7 @@ export async function inspectUpdate(file: string): Promise<InspectedUpdate | nul
   }
 }
 
-async function describe(file: string, source: UpdateSource): Promise<InspectedUpdate> {
+async function describe(file: string, source: UpdateSource) {
   const { manifest, signed, signature, patch: description } = await readUnverified(source);
   const { name, version, architecture, target, rootHash, parts } = manifest;
   return {
@@ -58,12 +43,15 @@ async function describe(file: string, source: UpdateSource): Promise<InspectedUp
     target,
     rootHash,
     sizeBytes: (await stat(file)).size,
+    /** The version that a machine must run to install this patch. Null for a full update. */
     from: description ? { version: description.fromVersion, rootHash: description.fromRootHash } : null,
+    /** The fingerprint of the keys that a machine must have to decrypt the file. Null for a plain file. */
     encryptedFor: manifest.encryptedFor ?? null,
     signedBy: await findSigner(file, signed, signature),
     parts: parts.map((part, index) => ({
       name: part.kind === 'file' ? part.path : part.kind,
       sizeBytes: part.sizeBytes,
+      /** The size in the file. */
       storedBytes:
         description?.parts[index]?.pieces.reduce((sum, piece) => sum + piece.storedBytes, 0) ??
         storedBytes(part),
@@ -71,11 +59,8 @@ async function describe(file: string, source: UpdateSource): Promise<InspectedUp
   };
 }
 
-async function findSigner(
-  file: string,
-  manifest: Uint8Array,
-  signature: Uint8Array,
-): Promise<InspectedUpdate['signedBy']> {
+/** Returns null if another key signed the manifest, or if the manifest was changed after signing. */
+async function findSigner(file: string, manifest: Uint8Array, signature: Uint8Array) {
   if (isSignedBy((await developmentKeys()).publicKeyPem, manifest, signature)) return 'the development keys';
   const beside = await readOptional(path.join(path.dirname(file), publicKeyFile));
   return beside !== null && isSignedBy(beside.toString(), manifest, signature) ? 'image.pub' : null;

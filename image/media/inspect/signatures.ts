@@ -19,16 +19,7 @@ export interface InspectedSignature {
   readonly isValid: boolean;
 }
 
-export interface InspectedKeys {
-  /** Null when the image has no key. */
-  readonly kind: KeyKind | null;
-  /** The fingerprint of the certificate for boot programs. */
-  readonly secureBootFingerprint: string | null;
-  /** The fingerprint of the key for files and updates. */
-  readonly publicKeyFingerprint: string | null;
-}
-
-export async function inspectKeys(image: ImageFile, boot: BootPartition | null): Promise<InspectedKeys> {
+export async function inspectKeys(image: ImageFile, boot: BootPartition | null) {
   const development = await developmentKeys();
   const db = boot?.enrolment ? readEnrolmentFile(boot.enrolment.db) : null;
   const publicKey = (await readOptional(path.join(image.directory, publicKeyFile)))?.toString() ?? null;
@@ -36,9 +27,13 @@ export async function inspectKeys(image: ImageFile, boot: BootPartition | null):
     db === null
       ? publicKey === development.publicKeyPem
       : db.raw.equals(development.secureBoot.db.certificate.raw);
+  const kind: KeyKind = isDevelopment ? 'development' : 'operator';
   return {
-    kind: db === null && publicKey === null ? null : isDevelopment ? 'development' : 'operator',
+    /** Null when the image has no key. */
+    kind: db === null && publicKey === null ? null : kind,
+    /** The fingerprint of the certificate for boot programs. */
     secureBootFingerprint: db === null ? null : fingerprintOf(db),
+    /** The fingerprint of the key for files and updates. */
     publicKeyFingerprint: publicKey === null ? null : fingerprintOf(publicKey),
   };
 }

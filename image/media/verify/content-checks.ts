@@ -35,15 +35,10 @@ export interface ContentOptions {
   readonly workDirectory: string;
 }
 
-export interface CheckedContent {
-  readonly results: readonly CheckResult[];
-  /** Null when the boot partition cannot be read. */
-  readonly boot: BootPartition | null;
-  /** The file with the root file system. */
-  readonly rootFile: string;
-}
+export type CheckedContent = Awaited<ReturnType<typeof checkContent>>;
 
-export async function checkContent(options: ContentOptions): Promise<CheckedContent> {
+/** In the result, `boot` is null when the boot partition cannot be read. */
+export async function checkContent(options: ContentOptions) {
   const results: CheckResult[] = [];
   const { boot, result } = await checkBootPartition(options);
   results.push(result);

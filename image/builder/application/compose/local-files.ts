@@ -1,6 +1,7 @@
 /** Reads the files and folders that a Compose project mounts. */
-import { lstatSync, readdirSync, readFileSync, realpathSync, type Stats, statSync } from 'node:fs';
+import { existsSync, lstatSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import path from 'node:path';
+import { orNull } from '../../../../runtime/base/or-null.ts';
 import { isRecipe, isSecretFolder } from '../../secrets/private-files.ts';
 import { isInside, type Project } from '../../secrets/project.ts';
 import { surveyFolder } from '../../secrets/survey-folder.ts';
@@ -12,7 +13,7 @@ const maxFiles = 200;
 const maxDepth = 32;
 
 export function kindOf(localPath: string): LocalKind {
-  const stats = statOf(localPath);
+  const stats = orNull(() => statSync(localPath));
   if (!stats?.isDirectory()) return stats?.isFile() ? 'file' : 'missing';
   try {
     return readdirSync(localPath).some((name) => !/^\.(git)?keep$|^\.gitignore$/.test(name))
@@ -21,14 +22,6 @@ export function kindOf(localPath: string): LocalKind {
   } catch {
     // A database's folder often belongs to the user of its container.
     return 'folder';
-  }
-}
-
-function statOf(localPath: string): Stats | undefined {
-  try {
-    return statSync(localPath);
-  } catch {
-    return undefined;
   }
 }
 
@@ -50,7 +43,7 @@ export function findPrivate(folder: string, named: ReadonlySet<string>, project:
     if (isNamed) skipped.push(path.join(folder, name));
     return !isNamed && path.basename(name) !== '.git';
   });
-  const outward = link.filter((one) => statOf(one) && !isInside(realpathSync(one), top));
+  const outward = link.filter((one) => existsSync(one) && !isInside(realpathSync(one), top));
   const unwanted = [...skipped, ...trivet, ...login].filter((one) => !project.named.includes(one));
   return { hidden: [...unwanted, ...outward].sort(), keys: key };
 }

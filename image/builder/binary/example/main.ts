@@ -8,6 +8,7 @@
  * process, with the argument `child` added.
  */
 import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
 import path from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { tryDatabase } from './database.ts';
@@ -30,16 +31,14 @@ async function main([directory = '.', ...command]: readonly string[]): Promise<o
  * Starts the worker by a path, not by a URL, because the bundles are not real files and are found only by
  * path.
  */
-function askWorker(file: string): Promise<string> {
+async function askWorker(file: string): Promise<string> {
   // In programs made by pkg, a worker cannot start other workers.
   const mayStartWorker = !('pkg' in process);
   const worker = new Worker(path.join(import.meta.dirname, 'core-thread.cjs'), {
     workerData: { file, mayStartWorker },
   });
-  return new Promise((resolve, reject) => {
-    worker.once('message', resolve);
-    worker.once('error', reject);
-  });
+  const [answer] = await once(worker, 'message');
+  return answer;
 }
 
 function runChild([program = '', ...words]: readonly string[]): string {

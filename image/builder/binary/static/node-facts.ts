@@ -92,7 +92,7 @@ function checkedFacts(bytes: Uint8Array, architecture: Architecture, refuse: Ref
     ...readImports(open, architecture, refuse),
     threadLocal: one('threadLocal', fixed),
     functions: readFunctions(file, refuse),
-    text: { start: Math.min(...code.map(startOf)), end: Math.max(...code.map(endOf)) },
+    text: { start: Math.min(...code.map(({ address }) => address)), end: Math.max(...code.map(endOf)) },
     readOnlyAfterStart: rangeOf(one('readOnlyAfterStart', fixed)),
     initArray: arrayOf(table, 'initArray', 'initArraySize', refuse),
     finiArray: arrayOf(table, 'finiArray', 'finiArraySize', refuse),
@@ -184,10 +184,6 @@ function arrayOf(
   return { start: nodeAddress + address, end: nodeAddress + address + sizeBytes };
 }
 
-function startOf(segment: Segment): number {
-  return segment.address;
-}
-
 function rangeOf(segment: Segment): Range {
-  return { start: startOf(segment), end: endOf(segment) };
+  return { start: segment.address, end: endOf(segment) };
 }

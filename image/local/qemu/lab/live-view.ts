@@ -8,11 +8,8 @@ import type { MachineView } from './cluster-watch.ts';
 
 /** Returns one line for each machine, and one for the cluster. */
 export function renderView(machines: readonly MachineView[]): string[] {
-  return [...machines.map(renderMachine), renderCluster(machines)];
-}
-
-function renderMachine(machine: MachineView): string {
-  return `${machine.name}  ${describeMachine(machine)}`;
+  const lines = machines.map((machine) => `${machine.name}  ${describeMachine(machine)}`);
+  return [...lines, renderCluster(machines)];
 }
 
 function describeMachine({ isRunning, status, hasAnswered, forward }: MachineView): string {

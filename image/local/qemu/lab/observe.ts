@@ -15,11 +15,7 @@ const loadingLimitMilliseconds = 240_000;
 /** Returns a machine's view of its cluster, or null when the machine's agent does not answer. */
 export async function askStatus(machine: Machine): Promise<ClusterStatus | null> {
   if (!machine.isRunning) return null;
-  try {
-    return await machine.request('status', {}, statusLimitMilliseconds);
-  } catch {
-    return null;
-  }
+  return machine.request('status', {}, statusLimitMilliseconds).catch(() => null);
 }
 
 /** Returns a machine's view of its cluster, as soon as the machine answers. Rejects with `WaitError`. */

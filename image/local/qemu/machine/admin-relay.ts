@@ -9,7 +9,7 @@ import net from 'node:net';
 import type { Duplex } from 'node:stream';
 import { LineSplitter } from '../../../../runtime/admin/protocol.ts';
 import { orNull } from '../../../../runtime/base/or-null.ts';
-import { maxSocketPathBytes } from '../switch/virtual-switch.ts';
+import { listenAt, type SwitchError } from '../switch/virtual-switch.ts';
 import { MachineError } from './machine-error.ts';
 
 /** If more bytes than this are waiting to be read by a client, the relay closes that client's connection. */
@@ -28,16 +28,8 @@ export class AdminRelay {
 
   /** Rejects with `MachineError`. */
   listen(): Promise<void> {
-    if (Buffer.byteLength(this.socketPath) > maxSocketPathBytes) {
-      const message = `The path of a socket can have at most ${maxSocketPathBytes} bytes, but ${this.socketPath} has more: use a shorter directory.`;
-      return Promise.reject(new MachineError('pathTooLong', message));
-    }
-    return new Promise((resolve, reject) => {
-      this.#server.once('error', (cause) => {
-        const message = `Cannot listen on ${this.socketPath}: ${cause.message}`;
-        reject(new MachineError('startFailed', message, { cause }));
-      });
-      this.#server.listen(this.socketPath, resolve);
+    return listenAt(this.#server, this.socketPath).catch(({ code, message, cause }: SwitchError) => {
+      throw new MachineError(code === 'pathTooLong' ? code : 'startFailed', message, { cause });
     });
   }
 

@@ -6,18 +6,14 @@ import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { startDaemon } from './programs.ts';
 
-export interface Tpm {
-  readonly socket: string;
-  /** Kills the process. Resolves when it has ended. */
-  stop(): Promise<void>;
-}
+export type Tpm = Awaited<ReturnType<typeof startTpm>>;
 
 /**
  * Starts a TPM, which never outlives this process. If `directory` is empty, the TPM is new. Rejects with
  * `MachineError` if swtpm does not start.
  * @param socket the path at which QEMU connects.
  */
-export async function startTpm(directory: string, socket: string): Promise<Tpm> {
+export async function startTpm(directory: string, socket: string) {
   mkdirSync(directory, { recursive: true });
   rmSync(socket, { force: true });
   const words = [

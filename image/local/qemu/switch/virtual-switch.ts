@@ -4,6 +4,7 @@
  * links, and delay or lose frames. A port with a full queue loses frames, like on a real switch.
  */
 
+import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import net from 'node:net';
 import path from 'node:path';
@@ -15,7 +16,7 @@ const fullQueueBytes = 1024 * 1024;
 const broadcastAddress = 'ffffffffffff';
 
 /** sockaddr_un has room for 108 bytes, including the terminating zero. */
-export const maxSocketPathBytes = 107;
+const maxSocketPathBytes = 107;
 
 export class SwitchError extends Error {
   override readonly name = 'SwitchError';
@@ -75,12 +76,6 @@ export class VirtualSwitch {
     const socketPath = path.join(this.#directory, `${name}.net`);
     // The port stays open if its first machine could not be created.
     if (this.#ports.has(name)) return socketPath;
-    if (Buffer.byteLength(socketPath) > maxSocketPathBytes) {
-      throw new SwitchError(
-        'pathTooLong',
-        `The path of a socket can have at most ${maxSocketPathBytes} bytes, but ${socketPath} has more: use a shorter directory.`,
-      );
-    }
     const server = net.createServer((socket) => this.#plugIn(port, socket));
     const port: Port = {
       name,
@@ -95,14 +90,7 @@ export class VirtualSwitch {
       sent: 0,
       lost: 0,
     };
-    await new Promise<void>((resolve, reject) => {
-      server.once('error', (cause) => {
-        reject(
-          new SwitchError('cannotListen', `Cannot listen on ${socketPath}: ${cause.message}`, { cause }),
-        );
-      });
-      server.listen(socketPath, resolve);
-    });
+    await listenAt(server, socketPath);
     this.#ports.set(name, port);
     return socketPath;
   }
@@ -242,4 +230,17 @@ export class VirtualSwitch {
 
 function pairKey(a: string, b: string): string {
   return a < b ? `${a} ${b}` : `${b} ${a}`;
+}
+
+/** Throws `SwitchError`. */
+export async function listenAt(server: net.Server, socketPath: string): Promise<void> {
+  if (Buffer.byteLength(socketPath) > maxSocketPathBytes) {
+    const message = `The path of a socket can have at most ${maxSocketPathBytes} bytes, but ${socketPath} has more: use a shorter directory.`;
+    throw new SwitchError('pathTooLong', message);
+  }
+  await once(server.listen(socketPath), 'listening').catch((cause: Error) => {
+    throw new SwitchError('cannotListen', `Cannot listen on ${socketPath}: ${cause.message}`, { cause });
+  });
+  // A connection that cannot be accepted must not end the process.
+  server.on('error', () => {});
 }

@@ -19,9 +19,10 @@ import { trialRef, verdictsIn } from '../../../../runtime/components/manifests/s
 import type { ApiObject } from '../../../../runtime/kubernetes/api/objects/object-bytes.ts';
 import type { Resource } from '../../../../runtime/kubernetes/client/object-ref.ts';
 import { resources } from '../../../../runtime/kubernetes/client/object-ref.ts';
-import { type ClusterApi, listAll, openClusterApi } from '../cluster-api.ts';
+import { type ClusterApi, openClusterApi } from '../cluster-api.ts';
 import { type ClusterPlan, pathsOf } from '../cluster-plan.ts';
 import { anyPort } from '../forwarded-ports.ts';
+import { listAll } from '../list-objects.ts';
 import type { ControlledCluster } from '../local-cluster.ts';
 import type { PublishedPort } from '../published-ports.ts';
 import { describeAddress, findEntrances, findPort } from './addresses.ts';

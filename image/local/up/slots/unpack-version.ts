@@ -20,21 +20,21 @@ export interface PackedVersion extends NodeContent {
   readonly configuration: string;
 }
 
-export interface UnpackedVersion {
-  readonly system: string;
-  readonly healthSeconds: number;
-  readonly settings: ClusterPlan['settings'];
-}
+export type UnpackedVersion = Awaited<ReturnType<typeof unpackVersion>>;
 
 /** Rejects if a block of the slot is damaged, which would make dm-verity restart a machine. */
-export async function unpackVersion(slot: VeritySlot, versions: string): Promise<UnpackedVersion> {
+export async function unpackVersion(slot: VeritySlot, versions: string) {
   using blocks = new SlotBlocks(slot);
   if (!blocks.damaged().next().done) throw new Error(`${path.basename(slot.data)} is damaged`);
   const system = await cached({ directory: versions }, 'unpacked', slot.rootHash, (output) =>
     unpack(slot.data, output),
   );
   const { facts, configuration } = await readDescription(system);
-  return { system, healthSeconds: facts.health.seconds, settings: parse(configuration) };
+  return {
+    system,
+    healthSeconds: facts.health.seconds,
+    settings: parse(configuration) as ClusterPlan['settings'],
+  };
 }
 
 async function unpack(archive: string, system: string): Promise<void> {

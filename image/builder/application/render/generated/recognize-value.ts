@@ -5,6 +5,7 @@
 // If `toLegacyObject` is the first to load this module, Node 26 leaves it without `createSecureContext`.
 import 'node:tls';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { orNull } from '../../../../../runtime/base/or-null.ts';
 import { hostsOf } from '../../../../../runtime/components/manifests/apply/generated/certificate-facts.ts';
 import { decode } from '../../../../../runtime/components/manifests/apply/generated/text.ts';
 import type { ValueRule } from '../../../../../runtime/config/secrets-schema.ts';
@@ -83,12 +84,9 @@ function ofBase64(samples: Samples): Recognized | null {
 }
 
 function ofPem(samples: Samples): Recognized | null {
-  try {
-    const rules = samples.map((pem) => (pem.includes('CERTIFICATE-') ? certificateRule(pem) : keyRule(pem)));
-    return rules[0] && !varies(rules.map((one) => JSON.stringify(one))) ? { samples, rule: rules[0] } : null;
-  } catch {
-    return null;
-  }
+  const ruleOf = (pem: string) => (pem.includes('CERTIFICATE-') ? certificateRule(pem) : keyRule(pem));
+  const rules = orNull(() => samples.map(ruleOf)) ?? [];
+  return rules[0] && !varies(rules.map((one) => JSON.stringify(one))) ? { samples, rule: rules[0] } : null;
 }
 
 function certificateRule(pem: string): ValueRule {

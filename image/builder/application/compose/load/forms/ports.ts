@@ -5,11 +5,6 @@ import { maxRangePorts } from '../limits.ts';
 import { fromFields, listNode, type Node, type Origin, refuse, scalarNode, withDefaults } from '../tree.ts';
 import { fields, type Rule, text, textOf } from './rules.ts';
 
-interface Range {
-  readonly first: number;
-  readonly count: number;
-}
-
 const protocol: Rule = (node, context) =>
   scalarNode(parseProtocol(textOf(node, context), node.origin), node.origin);
 
@@ -60,7 +55,7 @@ function expandPorts(written: string, origin: Origin, { count }: Context): Node 
   return listNode(ports, origin);
 }
 
-function parseRange(written: string, origin: Origin): Range {
+function parseRange(written: string, origin: Origin) {
   const [, first, last = first] = /^(\d+)(?:-(\d+))?$/.exec(written) ?? [];
   if (first === undefined || Number(last) > 65_535 || Number(last) < Number(first))
     throw refuse(
