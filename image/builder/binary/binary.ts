@@ -7,19 +7,14 @@ import { hash } from 'node:crypto';
 import { chmod, copyFile, mkdir, readdir, readFile, rename, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { commitOf } from '../../../runtime/base/version.ts';
-import {
-  type Component,
-  encodeNotices,
-  type Notices,
-  noticesFile,
-} from '../../../runtime/machine/licenses/notices.ts';
-import type { Architecture } from '../../base/architecture.ts';
-import { type Cache, cached, cacheKey } from '../../base/cache/cache.ts';
+import { encodeNotices, type Notices, noticesFile } from '../../../runtime/machine/licenses/notices.ts';
+import { cached, cacheKey } from '../../base/cache/cache.ts';
 import { temporaryDirectory } from '../../base/cache/temporary.ts';
 import type { Progress } from '../../base/progress.ts';
+import type { BuildContext } from '../context.ts';
 import { hostArchitecture } from '../tools/tools.ts';
 import { makeApplication } from './application/application.ts';
-import { bundleRuntime, type EntryPoints, type Linkage, runtimeEntryPoints } from './bundle.ts';
+import { bundleRuntime, type EntryPoints, type Linkage } from './bundle.ts';
 import { addInstaller } from './installer.ts';
 import { collectNotices } from './licenses/collect.ts';
 import { lockedCheckout } from './locked-checkout.ts';
@@ -33,11 +28,8 @@ import { readNodeFacts } from './static/node-facts.ts';
 import { compileSqlite } from './static/sqlite-objects.ts';
 import { findToolchain, type Toolchain } from './static/toolchain.ts';
 
-export interface BinaryOptions {
-  readonly checkout: string;
-  readonly architecture: Architecture;
+export interface BinaryOptions extends Pick<BuildContext, 'checkout' | 'architecture' | 'cache'> {
   readonly version: string;
-  readonly cache: Cache;
   /** Default: that of the package lists in the cache. */
   readonly toolchain?: Toolchain;
   readonly offline?: boolean | undefined;
@@ -68,13 +60,8 @@ export interface Executable {
   readonly notices: Notices;
 }
 
-export interface Binary extends Executable {
-  /** The same program with shared libraries, made by pkg; only for comparison. */
-  readonly dynamicFile: string;
-}
-
-/** Builds the static executable, and the dynamic one for comparison. */
-export async function buildBinary(options: BinaryOptions): Promise<Binary> {
+/** Builds the static executable, and for comparison the same program with shared libraries, made by pkg. */
+export async function buildBinary(options: BinaryOptions) {
   const executable = await buildExecutable(options);
   return { ...executable, dynamicFile: await buildDynamic(options) };
 }
@@ -193,34 +180,22 @@ function step<T>(options: BinaryOptions, name: string, work: () => Promise<T>): 
 /** The blob's file name, beside the executable in the cache. */
 const applicationFile = 'application.blob';
 
-interface Bundles extends AsyncDisposable {
-  readonly directory: string;
-  /** The source files that the bundles were made from. */
-  readonly files: readonly string[];
-  /**
-   * The components from which the data files come, such as the Kubernetes API. The data files are stored
-   * beside the bundles.
-   */
-  readonly data: readonly Component[];
-}
-
 /**
  * Makes the bundles in a temporary directory, which is deleted after use. The bundles are in the subdirectory
  * `trivet`, because pkg puts the name of the bundles' directory into the paths that the program sees.
  * @param checkout the directory with the sources and their packages; see locked-checkout.ts.
+ * @returns also the bundled source `files`, and as `data` the components from which the data files come.
  */
-async function makeBundles(options: BinaryOptions, checkout: string, linkage: Linkage): Promise<Bundles> {
+async function makeBundles(options: BinaryOptions, checkout: string, linkage: Linkage) {
   const { cache } = options;
   const work = await temporaryDirectory(cache, 'bundling');
   const directory = path.join(work.directory, 'trivet');
   const files = await bundleRuntime({
+    ...options,
     checkout,
-    architecture: options.architecture,
-    version: options.version,
     linkage,
     commit: commitOf(options.checkout),
     outputDirectory: directory,
-    entryPoints: options.entryPoints ?? runtimeEntryPoints,
   });
   const data = await addSchemas({ checkout, cache, bundleDirectory: directory, bundledFiles: files });
   return { directory, files, data, [Symbol.asyncDispose]: () => work[Symbol.asyncDispose]() };

@@ -8,8 +8,7 @@ import { smallExecutable } from '../../base/formats/pe/testing/small-executable.
 import { placeText } from '../root/place.ts';
 import { developmentKeys } from '../signing/development-keys.ts';
 import { signerOf } from '../signing/signer.ts';
-import { rootLoaderFiles } from './root-loader.ts';
-import { uefiFiles } from './uefi.ts';
+import { rootLoaderFiles, uefiFiles } from './uefi.ts';
 
 t.test(
   'rootLoaderFiles gives the boot loader of the boot partition, and describes its signature',
@@ -24,7 +23,7 @@ t.test(
     t.same(description.copies, ['EFI/systemd/systemd-bootaa64.efi', 'EFI/BOOT/BOOTAA64.EFI']);
 
     const content = files['usr/lib/trivet/boot-loader/loader.efi'];
-    const onBootPartition = await uefiFiles(packageTree, architecture, signer);
+    const onBootPartition = await uefiFiles({ packageTree, architecture, signer });
     for (const target of description.copies)
       t.same(
         onBootPartition.find((file) => file.target === target),

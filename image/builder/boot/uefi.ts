@@ -5,12 +5,22 @@
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { pathBehindShim } from '../../../runtime/machine/updates/boot-loader/description.ts';
+import {
+  descriptionName,
+  type LoaderDescription,
+  pathBehindShim,
+  programName,
+} from '../../../runtime/machine/updates/boot-loader/description.ts';
+import { devicePaths } from '../../../runtime/machine/updates/device.ts';
 import type { Architecture } from '../../base/architecture.ts';
+import type { BuildContext } from '../context.ts';
 import { slotNames } from '../plan/plan.ts';
+import { digestOf, readProgramSignature } from '../signing/authenticode.ts';
 import { enrolmentNames, readEnrolmentFile } from '../signing/enrolment.ts';
 import type { Signer } from '../signing/signer.ts';
-import type { BootFile } from './boot-file.ts';
+import type { BootFile } from './esp.ts';
+
+type LoaderContext = Pick<BuildContext, 'packageTree' | 'architecture' | 'signer'>;
 
 /**
  * Boots the best entry immediately; the space key shows the menu. The kernel command line cannot be edited in
@@ -37,25 +47,15 @@ function resetEntries(): readonly BootFile[] {
   }));
 }
 
-/** @param signer signs the boot loader and provides the keys to enrol. */
-export async function uefiFiles(
-  packageTree: string,
-  architecture: Architecture,
-  signer: Pick<Signer, 'signProgram' | 'enrolment'>,
-  shim: readonly BootFile[] = [],
-): Promise<readonly BootFile[]> {
-  return [...(await loaderFiles(packageTree, architecture, signer, shim)), ...resetEntries()];
+export async function uefiFiles(context: LoaderContext, shim: readonly BootFile[] = []) {
+  return [...(await loaderFiles(context, shim)), ...resetEntries()];
 }
 
 /** The files that an image and its installer have in common. */
-export async function loaderFiles(
-  packageTree: string,
-  architecture: Architecture,
-  signer: Pick<Signer, 'signProgram' | 'enrolment'>,
-  shim: readonly BootFile[],
-): Promise<readonly BootFile[]> {
+export async function loaderFiles(context: LoaderContext, shim: readonly BootFile[]): Promise<BootFile[]> {
+  const { architecture, signer } = context;
   const hasShim = shim.length > 0;
-  const content = await signBootLoader(packageTree, architecture, signer);
+  const content = await signBootLoader(context);
   return [
     ...shim,
     ...bootLoaderPaths(architecture).map((name) => ({
@@ -70,16 +70,12 @@ export async function loaderFiles(
 }
 
 /** The paths of systemd-boot on the boot partition. Firmware starts the first path by default. */
-export function bootLoaderPaths({ bootLoader, removableMediaPath }: Architecture): readonly string[] {
+function bootLoaderPaths({ bootLoader, removableMediaPath }: Architecture): readonly string[] {
   return [removableMediaPath, `EFI/systemd/${bootLoader}`];
 }
 
 /** Returns the signed systemd-boot. Every call gives the same bytes. */
-export async function signBootLoader(
-  packageTree: string,
-  { bootLoader }: Architecture,
-  signer: Pick<Signer, 'signProgram'>,
-): Promise<Uint8Array> {
+async function signBootLoader({ packageTree, architecture: { bootLoader }, signer }: LoaderContext) {
   const program = await readFile(path.join(packageTree, 'usr/lib/systemd/boot/efi', bootLoader));
   return signer.signProgram(bootLoader, program);
 }
@@ -93,4 +89,48 @@ export function keyFiles({ enrolment }: Pick<Signer, 'enrolment'>): readonly Boo
     target: `loader/keys/auto/${name}.auth`,
     content: enrolment[name],
   }));
+}
+
+export interface ShimFile {
+  readonly target: string;
+  readonly content: Uint8Array;
+}
+
+/**
+ * Returns Debian's shim under the name that firmware starts, and its key manager. Microsoft has signed shim,
+ * which starts our systemd-boot after the machine's owner has enrolled our certificate with the key manager.
+ */
+export function shimFiles({ packageTree, architecture }: LoaderContext): Promise<readonly ShimFile[]> {
+  const { removableMediaPath } = architecture;
+  const suffix = path.basename(removableMediaPath).slice('BOOT'.length).toLowerCase();
+  const targets = { shim: removableMediaPath, mm: `EFI/BOOT/mm${suffix}` };
+  return Promise.all(
+    Object.entries(targets).map(async ([name, target]) => ({
+      target,
+      content: await readFile(path.join(packageTree, `usr/lib/shim/${name}${suffix}.signed`)),
+    })),
+  );
+}
+
+/**
+ * Returns the boot loader's files for the root file system, by their paths. An update carries them to the
+ * machine, where `runtime/machine/updates/boot-loader/` copies the program to the boot partition.
+ */
+export async function rootLoaderFiles(
+  context: LoaderContext & Pick<BuildContext, 'encryptsData'>,
+): Promise<Readonly<Record<string, string | Uint8Array>>> {
+  const { architecture, encryptsData } = context;
+  const program = await signBootLoader(context);
+  const description: LoaderDescription = {
+    // Reverse the order, so that the copy that firmware starts by default is replaced last.
+    copies: bootLoaderPaths(architecture).toReversed(),
+    certificate: readProgramSignature(program)!.certificate.raw.toString('base64'),
+    digest: digestOf(program).toString('hex'),
+    encryptsData,
+  };
+  const directory = devicePaths.bootLoader.slice(1);
+  return {
+    [`${directory}/${programName}`]: program,
+    [`${directory}/${descriptionName}`]: `${JSON.stringify(description, null, 2)}\n`,
+  };
 }

@@ -6,9 +6,9 @@
 import { createHash } from 'node:crypto';
 import { stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import type { Architecture } from '../../base/architecture.ts';
 import type { DirectoryNode } from '../../base/file-tree/file-tree.ts';
 import { writeArchive } from '../../base/file-tree/write-archive.ts';
+import type { BuildContext } from '../context.ts';
 
 /** The field `config` of an image's configuration: how its containers run by default. */
 export interface RunSettings {
@@ -29,26 +29,11 @@ export interface ImageContent {
   readonly aliases?: readonly string[];
 }
 
-export interface ImageOptions {
+export interface ImageOptions extends Pick<BuildContext, 'architecture' | 'sourceDateEpoch'> {
   /** The complete name under which pods use the image, such as `trivet.local/web:1`. */
   readonly reference: string;
-  readonly architecture: Architecture;
-  readonly sourceDateEpoch: number;
   /** An existing directory for the files. */
   readonly output: string;
-}
-
-/** The content of `image.json`. All digests have the form `sha256:HEX`. */
-interface ImageDescription {
-  readonly format: 1;
-  readonly reference: string;
-  readonly aliases?: readonly string[];
-  /** The digest of `manifest.json`, which is also the image's digest. */
-  readonly digest: string;
-  /** The digest of `config.json`. containerd uses it as the image's id. */
-  readonly configDigest: string;
-  /** The digest of the layer as a tar archive that is not compressed. */
-  readonly diffId: string;
 }
 
 /** The files of an image in the builder's cache. The root file system gets all of them except the layer. */
@@ -84,11 +69,13 @@ export async function writeImage(content: ImageContent, options: ImageOptions): 
     },
     layers: [{ mediaType: mediaType('layer.v1.tar'), digest: diffId, size: layerSize }],
   });
-  const description: ImageDescription = {
+  // The content of `image.json`. All digests have the form `sha256:HEX`.
+  const description = {
     format: 1,
     reference,
     ...(content.aliases && { aliases: content.aliases }),
     digest: digestOf(manifest),
+    // containerd uses this digest as the image's id.
     configDigest: digestOf(config),
     diffId,
   };

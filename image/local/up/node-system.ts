@@ -12,26 +12,24 @@ import {
   type MadeImage,
   makeImages,
 } from '../../builder/containers/make-images.ts';
-import { packageFile } from '../../builder/packages/fetch.ts';
 import type { ImagePackages } from '../../builder/packages/lock.ts';
 import { warnAboutImagePackages } from '../../builder/packages/package-warnings.ts';
 import type { ImagePlan } from '../../builder/plan/plan.ts';
 import { debianPackagesOf } from '../../builder/recipe/images-schema.ts';
 import { addCertificates } from '../../builder/root/certificates.ts';
-import { placeExpectedFiles } from '../../builder/root/expected-files.ts';
 import { placeCopy, placeDirectory, placeText } from '../../builder/root/place.ts';
+import { placeExpectedFiles } from '../../builder/root/skeleton.ts';
 import { hostArchitecture } from '../../builder/tools/tools.ts';
-import { dnsSocketsProgram } from './dns-sockets.ts';
 import { listImageFolders } from './live-change.ts';
 import { placeMallocTrim } from './malloc-trim.ts';
 import {
+  linkTree,
   placeNodePrograms,
-  placeTree,
   provideAddonImages,
   provideNodePrograms,
   providePackages,
 } from './node-programs.ts';
-import { placeCompiled } from './place-compiled.ts';
+import { dnsSocketsProgram, placeCompiled } from './place-compiled.ts';
 
 /** The part of a node's files that comes from the recipe. */
 export interface NodeContent extends Pick<ImagePlan, 'osRelease' | 'certificates' | 'settings'> {
@@ -115,7 +113,6 @@ export async function makeNodeContent(
     warn,
     images: image.images,
     packages,
-    packageFile: (item) => packageFile(cache, item),
     pause,
     recipeDirectory,
     architecture: hostArchitecture,
@@ -138,7 +135,7 @@ async function placeImages(
     if (same) await run('cp', ['--archive', '--link', same.folder, path.join(directory, made.name)]);
     else await extractImage(made, directory);
   }
-  await placeTree(directory, await provideAddonImages(cache));
+  await linkTree(directory, await provideAddonImages(cache));
 }
 
 /** Build machines may forbid it. containerd must not try it there, or no pod would start. */

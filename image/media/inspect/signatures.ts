@@ -1,13 +1,12 @@
 /** Finds out who signed the files of an image. */
-import type { X509Certificate } from 'node:crypto';
 import path from 'node:path';
-import { sumsName } from '../../builder/disk/sums.ts';
+import { orNull } from '../../../runtime/base/or-null.ts';
+import { signatureName, sumsName } from '../../builder/disk/sums.ts';
 import { readProgramSignature } from '../../builder/signing/authenticode.ts';
 import { developmentKeys } from '../../builder/signing/development-keys.ts';
 import { readEnrolmentFile } from '../../builder/signing/enrolment.ts';
 import { fingerprintOf, isSignedBy, type KeyKind } from '../../builder/signing/image-keys.ts';
 import { publicKeyFile } from '../../builder/signing/key-files.ts';
-import { signatureName } from '../../builder/signing/sign-sums.ts';
 import type { BootPartition } from './boot-partition.ts';
 import { type ImageFile, readOptional } from './image-file.ts';
 
@@ -20,25 +19,21 @@ export interface InspectedSignature {
   readonly isValid: boolean;
 }
 
-export interface InspectedKeys {
-  /** Null when the image has no key. */
-  readonly kind: KeyKind | null;
-  /** The fingerprint of the certificate for boot programs. */
-  readonly secureBootFingerprint: string | null;
-  /** The fingerprint of the key for files and updates. */
-  readonly publicKeyFingerprint: string | null;
-}
-
-export async function inspectKeys(image: ImageFile, boot: BootPartition | null): Promise<InspectedKeys> {
+export async function inspectKeys(image: ImageFile, boot: BootPartition | null) {
   const development = await developmentKeys();
   const db = boot?.enrolment ? readEnrolmentFile(boot.enrolment.db) : null;
   const publicKey = (await readOptional(path.join(image.directory, publicKeyFile)))?.toString() ?? null;
   const isDevelopment =
-    (db !== null && isSame(db, development.secureBoot.db.certificate)) ||
-    (db === null && publicKey === development.publicKeyPem);
+    db === null
+      ? publicKey === development.publicKeyPem
+      : db.raw.equals(development.secureBoot.db.certificate.raw);
+  const kind: KeyKind = isDevelopment ? 'development' : 'operator';
   return {
-    kind: db === null && publicKey === null ? null : isDevelopment ? 'development' : 'operator',
+    /** Null when the image has no key. */
+    kind: db === null && publicKey === null ? null : kind,
+    /** The fingerprint of the certificate for boot programs. */
     secureBootFingerprint: db === null ? null : fingerprintOf(db),
+    /** The fingerprint of the key for files and updates. */
     publicKeyFingerprint: publicKey === null ? null : fingerprintOf(publicKey),
   };
 }
@@ -63,18 +58,9 @@ export async function inspectSignatures(
 }
 
 function inspectProgram(file: string, content: Uint8Array): InspectedSignature {
-  const nobody = { file, signer: null, fingerprint: null, isValid: false };
-  try {
-    const signature = readProgramSignature(content);
-    if (signature === null) return nobody;
-    const { certificate, isValid } = signature;
-    return { file, signer: certificate.subject, fingerprint: fingerprintOf(certificate), isValid };
-  } catch {
-    // The signature is damaged. `trivet verify` says how.
-    return nobody;
-  }
-}
-
-export function isSame(a: X509Certificate, b: X509Certificate): boolean {
-  return a.raw.equals(b.raw);
+  // If the signature is damaged, `trivet verify` says how.
+  const signature = orNull(() => readProgramSignature(content));
+  if (signature === null) return { file, signer: null, fingerprint: null, isValid: false };
+  const { certificate, isValid } = signature;
+  return { file, signer: certificate.subject, fingerprint: fingerprintOf(certificate), isValid };
 }

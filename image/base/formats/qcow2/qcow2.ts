@@ -76,20 +76,12 @@ export function encodeTables(virtualSize: number, clusters: readonly Cluster[]):
     {
       magic: Buffer.from('QFI\xfb', 'latin1'),
       version: 3,
-      backingFileOffset: 0n,
-      backingFileSize: 0,
       clusterBits: layout.clusterBits,
       virtualSize: BigInt(virtualSize),
-      encryption: 0,
       l1Entries: l1Entries(virtualSize),
       l1Offset: BigInt(layout.clusterSize),
       refcountTableOffset: BigInt(refcountStart),
       refcountTableClusters,
-      snapshots: 0,
-      snapshotsOffset: 0n,
-      incompatibleFeatures: 0n,
-      compatibleFeatures: 0n,
-      autoclearFeatures: 0n,
       refcountOrder: layout.refcountOrder,
       headerSize: layout.headerSize,
     },
@@ -112,13 +104,8 @@ function tableClusters(entries: number): number {
   return Math.max(1, Math.ceil(entries / layout.entriesPerTable));
 }
 
-interface L2 {
-  readonly tables: readonly { readonly l1Index: number; readonly bytes: Uint8Array }[];
-  readonly start: number;
-}
-
 /** Makes the L2 tables: one for each entry of L1 that has a cluster. */
-function encodeL2(clusters: readonly Cluster[], start: number): L2 {
+function encodeL2(clusters: readonly Cluster[], start: number) {
   const tables = new Map<number, Buffer>();
   for (const cluster of clusters) {
     const l1Index = Math.floor(cluster.index / layout.entriesPerTable);
@@ -136,7 +123,7 @@ function l2Entry({ offset, sizeBytes, isCompressed }: Cluster): bigint {
   return layout.compressedFlag | (BigInt(sectors) << layout.compressedSectorsShift) | BigInt(offset);
 }
 
-function encodeL1(virtualSize: number, l2: L2): Uint8Array {
+function encodeL1(virtualSize: number, l2: ReturnType<typeof encodeL2>): Uint8Array {
   const bytes = Buffer.alloc(tableClusters(l1Entries(virtualSize)) * layout.clusterSize);
   l2.tables.forEach(({ l1Index }, position) => {
     const offset = l2.start + position * layout.clusterSize;

@@ -2,24 +2,19 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { BuildError } from '../../../base/build-error.ts';
-import { openApt, updateLists } from '../../packages/apt.ts';
 import { fetchPackages } from '../../packages/fetch.ts';
 import type { Package } from '../../packages/package.ts';
-import { resolvePackages } from '../../packages/resolve.ts';
+import { resolveRequest } from '../../packages/request.ts';
 import { unpackPackages } from '../../packages/unpack.ts';
 import { hostArchitecture } from '../../tools/tools.ts';
 import { type ApplicationContext, notLocked } from '../context.ts';
 import { runRenderer } from './run-renderer.ts';
 
-export interface Kustomize {
-  readonly packages: readonly Package[];
-  /** Returns the objects as YAML. The folder is relative to the recipe. */
-  readonly build: (folder: string) => Promise<string>;
-}
+export type Kustomize = Awaited<ReturnType<typeof openKustomize>>;
 
 const fileNames = ['kustomization.yaml', 'kustomization.yml', 'Kustomization'];
 
-export async function openKustomize(context: ApplicationContext): Promise<Kustomize> {
+export async function openKustomize(context: ApplicationContext) {
   const { cache, offline, lock, directory, environment } = context;
   const packages = lock === null ? await newestPackages(context) : lock.kustomize?.packages;
   if (packages === undefined) throw notLocked();
@@ -34,6 +29,7 @@ export async function openKustomize(context: ApplicationContext): Promise<Kustom
     path.join(usr, 'lib', hostArchitecture.multiarch),
     path.join(usr, 'bin/kustomize'),
   ];
+  /** Returns the objects as YAML. The folder is relative to the recipe. */
   const build = async (name: string): Promise<string> => {
     const folder = path.resolve(directory, name);
     if (!fileNames.some((file) => existsSync(path.join(folder, file))))
@@ -53,8 +49,7 @@ export async function openKustomize(context: ApplicationContext): Promise<Kustom
   return { packages, build };
 }
 
-async function newestPackages({ cache, offline }: ApplicationContext): Promise<readonly Package[]> {
-  const apt = await openApt(cache, hostArchitecture.debian);
-  await updateLists(apt, offline);
-  return resolvePackages(apt, cache, ['kustomize', 'libc6']);
+function newestPackages({ cache, offline }: ApplicationContext): Promise<readonly Package[]> {
+  const request = { architecture: hostArchitecture.debian, names: ['kustomize', 'libc6'] };
+  return resolveRequest(cache, request, offline);
 }

@@ -8,10 +8,9 @@ import { rmSync } from 'node:fs';
 import net from 'node:net';
 import type { Duplex } from 'node:stream';
 import { LineSplitter } from '../../../../runtime/admin/protocol.ts';
+import { orNull } from '../../../../runtime/base/or-null.ts';
+import { listenAt, type SwitchError } from '../switch/virtual-switch.ts';
 import { MachineError } from './machine-error.ts';
-
-/** sockaddr_un has room for 108 bytes, including the terminating zero. */
-const maxSocketPathBytes = 107;
 
 /** If more bytes than this are waiting to be read by a client, the relay closes that client's connection. */
 const fullQueueBytes = 32 * 1024 * 1024;
@@ -29,16 +28,8 @@ export class AdminRelay {
 
   /** Rejects with `MachineError`. */
   listen(): Promise<void> {
-    if (Buffer.byteLength(this.socketPath) > maxSocketPathBytes) {
-      const message = `The path of a socket can have at most ${maxSocketPathBytes} bytes, but ${this.socketPath} has more: use a shorter directory.`;
-      return Promise.reject(new MachineError('pathTooLong', message));
-    }
-    return new Promise((resolve, reject) => {
-      this.#server.once('error', (cause) => {
-        const message = `Cannot listen on ${this.socketPath}: ${cause.message}`;
-        reject(new MachineError('startFailed', message, { cause }));
-      });
-      this.#server.listen(this.socketPath, resolve);
+    return listenAt(this.#server, this.socketPath).catch(({ code, message, cause }: SwitchError) => {
+      throw new MachineError(code === 'pathTooLong' ? code : 'startFailed', message, { cause });
     });
   }
 
@@ -75,8 +66,8 @@ export class AdminRelay {
       return;
     }
     const error = { code: 'poweredOff', message: 'The machine is switched off.' };
-    const id = requestId(line);
-    if (id !== null) socket.write(`${JSON.stringify({ id, error })}\n`);
+    const id: unknown = orNull(() => JSON.parse(line).id);
+    if (typeof id === 'string') socket.write(`${JSON.stringify({ id, error })}\n`);
   }
 
   #broadcast(line: string): void {
@@ -84,14 +75,5 @@ export class AdminRelay {
       if (client.writableLength > fullQueueBytes) client.destroy();
       else client.write(`${line}\n`);
     }
-  }
-}
-
-function requestId(line: string): string | null {
-  try {
-    const { id } = JSON.parse(line) as { id?: unknown };
-    return typeof id === 'string' ? id : null;
-  } catch {
-    return null;
   }
 }

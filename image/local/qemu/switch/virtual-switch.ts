@@ -4,11 +4,11 @@
  * links, and delay or lose frames. A port with a full queue loses frames, like on a real switch.
  */
 
+import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import net from 'node:net';
 import path from 'node:path';
-import { addressesOf, type FrameError, FrameReader, isGroupAddress, lengthBytes } from './frames.ts';
-import { leaseIn } from './leases.ts';
+import { addressesOf, type FrameError, FrameReader, isGroupAddress, leaseIn, lengthBytes } from './frames.ts';
 
 /** A frame is lost if it would make the queue of its port longer than this. */
 const fullQueueBytes = 1024 * 1024;
@@ -16,7 +16,7 @@ const fullQueueBytes = 1024 * 1024;
 const broadcastAddress = 'ffffffffffff';
 
 /** sockaddr_un has room for 108 bytes, including the terminating zero. */
-export const maxSocketPathBytes = 107;
+const maxSocketPathBytes = 107;
 
 export class SwitchError extends Error {
   override readonly name = 'SwitchError';
@@ -26,13 +26,6 @@ export class SwitchError extends Error {
     super(message, options);
     this.code = code;
   }
-}
-
-export interface PortCounters {
-  readonly received: number;
-  readonly sent: number;
-  /** Frames that were lost because of a cut, a partition, a requested loss, or a full queue. */
-  readonly lost: number;
 }
 
 interface Port {
@@ -83,12 +76,6 @@ export class VirtualSwitch {
     const socketPath = path.join(this.#directory, `${name}.net`);
     // The port stays open if its first machine could not be created.
     if (this.#ports.has(name)) return socketPath;
-    if (Buffer.byteLength(socketPath) > maxSocketPathBytes) {
-      throw new SwitchError(
-        'pathTooLong',
-        `The path of a socket can have at most ${maxSocketPathBytes} bytes, but ${socketPath} has more: use a shorter directory.`,
-      );
-    }
     const server = net.createServer((socket) => this.#plugIn(port, socket));
     const port: Port = {
       name,
@@ -103,14 +90,7 @@ export class VirtualSwitch {
       sent: 0,
       lost: 0,
     };
-    await new Promise<void>((resolve, reject) => {
-      server.once('error', (cause) => {
-        reject(
-          new SwitchError('cannotListen', `Cannot listen on ${socketPath}: ${cause.message}`, { cause }),
-        );
-      });
-      server.listen(socketPath, resolve);
-    });
+    await listenAt(server, socketPath);
     this.#ports.set(name, port);
     return socketPath;
   }
@@ -157,7 +137,8 @@ export class VirtualSwitch {
     return this.#leases.get(name);
   }
 
-  counters(name: string): PortCounters {
+  /** `lost` counts the frames that a cut, a partition, a requested loss or a full queue has dropped. */
+  counters(name: string) {
     const { received, sent, lost } = this.#port(name);
     return { received, sent, lost };
   }
@@ -249,4 +230,17 @@ export class VirtualSwitch {
 
 function pairKey(a: string, b: string): string {
   return a < b ? `${a} ${b}` : `${b} ${a}`;
+}
+
+/** Throws `SwitchError`. */
+export async function listenAt(server: net.Server, socketPath: string): Promise<void> {
+  if (Buffer.byteLength(socketPath) > maxSocketPathBytes) {
+    const message = `The path of a socket can have at most ${maxSocketPathBytes} bytes, but ${socketPath} has more: use a shorter directory.`;
+    throw new SwitchError('pathTooLong', message);
+  }
+  await once(server.listen(socketPath), 'listening').catch((cause: Error) => {
+    throw new SwitchError('cannotListen', `Cannot listen on ${socketPath}: ${cause.message}`, { cause });
+  });
+  // A connection that cannot be accepted must not end the process.
+  server.on('error', () => {});
 }

@@ -12,13 +12,13 @@ import { buildEsp } from '../../../builder/boot/esp.ts';
 import { uefiFiles } from '../../../builder/boot/uefi.ts';
 import { buildUki } from '../../../builder/boot/uki.ts';
 import { layOutDisk } from '../../../builder/disk/partitions.ts';
+import { signSums } from '../../../builder/disk/sums.ts';
 import { writeDisk } from '../../../builder/disk/write-disk.ts';
 import { openApt, updateLists } from '../../../builder/packages/apt.ts';
 import { fetchPackages } from '../../../builder/packages/fetch.ts';
 import { resolvePackages } from '../../../builder/packages/resolve.ts';
 import { unpackPackages } from '../../../builder/packages/unpack.ts';
 import { makeRootFileSystem } from '../../../builder/root/erofs.ts';
-import { signSums } from '../../../builder/signing/sign-sums.ts';
 import type { Signer } from '../../../builder/signing/signer.ts';
 import { targetOf } from '../../../builder/targets.ts';
 import { hostArchitecture, toolPackages } from '../../../builder/tools/tools.ts';
@@ -77,7 +77,7 @@ export async function makeSmallImage(cache: Cache, directory: string, signer: Si
   await buildEsp({
     tools,
     uki,
-    files: [...(await uefiFiles(packageTree, architecture, signer)), shim],
+    files: [...(await uefiFiles({ packageTree, architecture, signer })), shim],
     sizeBytes: espBytes,
     workDirectory: work,
     output: at('esp.fat'),
