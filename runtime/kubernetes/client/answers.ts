@@ -43,9 +43,14 @@ export function isNamespaceTerminating(error: unknown): boolean {
   return causes.some(({ reason }) => reason === 'NamespaceTerminating');
 }
 
+/** Whether the server refused a request for one of these reasons. */
+export function hasReason(error: unknown, ...reasons: readonly StatusReason[]): boolean {
+  return error instanceof ApiError && reasons.includes(error.reason);
+}
+
 /** For `catch`: a missing object gives null. */
 export function nullIfMissing(error: unknown): null {
-  if (error instanceof ApiError && error.reason === 'NotFound') return null;
+  if (hasReason(error, 'NotFound')) return null;
   throw error;
 }
 

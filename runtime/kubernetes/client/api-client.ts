@@ -199,15 +199,12 @@ function selectionOf({ fieldSelector, labelSelector }: Listed): Readonly<Record<
 }
 
 function deleteOptions({ uid, resourceVersion, propagation, graceSeconds }: RemoveOptions): object {
-  const preconditions = {
-    ...(uid === undefined ? {} : { uid }),
-    ...(resourceVersion === undefined ? {} : { resourceVersion }),
-  };
+  // JSON leaves out the fields that are undefined.
   return {
     kind: 'DeleteOptions',
     apiVersion: 'v1',
-    preconditions,
-    ...(propagation === undefined ? {} : { propagationPolicy: propagation }),
-    ...(graceSeconds === undefined ? {} : { gracePeriodSeconds: graceSeconds }),
+    preconditions: { uid, resourceVersion },
+    propagationPolicy: propagation,
+    gracePeriodSeconds: graceSeconds,
   };
 }

@@ -1,6 +1,8 @@
 /** The writes of a controller, as data. A plan returns them, and `perform` sends them. */
+
+import { isDeepStrictEqual } from 'node:util';
 import type { ApiObject } from '../api/objects/object-bytes.ts';
-import { ApiError } from '../api/status.ts';
+import { hasReason, nullIfMissing } from './answers.ts';
 import type { ApiClient, Patch, RemoveOptions } from './api-client.ts';
 import { type ObjectRef, type ResourceName, refIn } from './object-ref.ts';
 
@@ -24,16 +26,16 @@ export type Write =
 export async function perform(client: ApiClient, write: Write): Promise<void> {
   switch (write.kind) {
     case 'create':
-      await client.create(write.of, write.object).catch(unless('AlreadyExists'));
+      await client.create(write.of, write.object).catch(ignoreExisting);
       return;
     case 'update':
       await client.update(write.of, write.object, write.subresource);
       return;
     case 'patch':
-      await client.patch(write.ref, write.patch).catch(unless('NotFound'));
+      await client.patch(write.ref, write.patch).catch(nullIfMissing);
       return;
     case 'remove':
-      await client.remove(write.ref, write.options).catch(unless('NotFound'));
+      await client.remove(write.ref, write.options).catch(nullIfMissing);
       return;
   }
 }
@@ -44,8 +46,33 @@ export function removalOf(of: ResourceName, { metadata }: ApiObject): Write {
   return { kind: 'remove', ref: refIn(of, metadata), options: uid === undefined ? {} : { uid } };
 }
 
-function unless(reason: ApiError['reason']) {
-  return (error: unknown): void => {
-    if (!(error instanceof ApiError) || error.reason !== reason) throw error;
-  };
+export function statusUpdate(of: ResourceName, object: ApiObject, status: object): Write {
+  return { kind: 'update', of, object: { ...object, status }, subresource: 'status' };
+}
+
+/** Returns the update of the status, unless the object has this status already. */
+export function statusChange(of: ResourceName, object: ApiObject, status: object): readonly Write[] {
+  return isSameStatus(status, object.status) ? [] : [statusUpdate(of, object, status)];
+}
+
+/** For `catch`: an object that exists already is no error. */
+export function ignoreExisting(error: unknown): void {
+  if (!hasReason(error, 'AlreadyExists')) throw error;
+}
+
+/** Whether two statuses are equal. A missing number is 0, and a missing list is empty. */
+export function isSameStatus(a: unknown, b: unknown): boolean {
+  return isDeepStrictEqual(withoutDefaults(a), withoutDefaults(b));
+}
+
+function withoutDefaults(status: unknown): object {
+  const fields = Object.entries((status ?? {}) as object).filter(
+    // Without this number, it is unknown how many pods are terminating.
+    ([name, value]) => !isDefault(value) || (name === 'terminatingReplicas' && value === 0),
+  );
+  return Object.fromEntries(fields);
+}
+
+function isDefault(value: unknown): boolean {
+  return value === undefined || value === null || value === 0 || (Array.isArray(value) && value.length === 0);
 }

@@ -1,6 +1,7 @@
 /** Applies the changes of pods and nodes to the cluster state and to the queue of waiting pods. */
 import { isDeepStrictEqual } from 'node:util';
 import type { ApiObject, PodObject } from '../api/objects/object-bytes.ts';
+import { isDeleted } from '../api/objects/object-state.ts';
 import type { Pod } from '../api/schemas/generated/types/api-core-v1.ts';
 import type { Change, Informer } from '../client/machinery/informer.ts';
 import type { Informers } from '../client/machinery/informers.ts';
@@ -86,10 +87,7 @@ function followPod(
  * scheduler, or still has scheduling gates.
  */
 export function profileFor(profiles: FollowedProfiles, pod: PodObject): Profile | null {
-  const isWaiting =
-    !pod.spec?.nodeName &&
-    pod.metadata.deletionTimestamp === undefined &&
-    (pod.spec?.schedulingGates ?? []).length === 0;
+  const isWaiting = !pod.spec?.nodeName && !isDeleted(pod) && (pod.spec?.schedulingGates ?? []).length === 0;
   return isWaiting ? profiles.named(pod.spec?.schedulerName ?? '') : null;
 }
 

@@ -4,8 +4,8 @@ import { type Clock, timeOf } from '../../base/clock.ts';
 import type { ApiObject, PodObject } from '../api/objects/object-bytes.ts';
 import type { PodCondition } from '../api/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../client/api-client.ts';
+import { podStatusPatch } from '../client/machinery/patch-condition.ts';
 import type { EventText, RecordEvent } from '../client/machinery/record-events.ts';
-import { refIn, resources } from '../client/object-ref.ts';
 import { perform } from '../client/writes.ts';
 
 /**
@@ -32,10 +32,7 @@ export function waitingReports(client: ApiClient, tell: RecordEvent, clock: Cloc
         for (const note of notes) await tell(pod, note);
       }
       const condition = waitingCondition(pod, message, timeOf(clock.wallNow()));
-      if (condition === null) return;
-      const ref = { ...refIn(resources.pods, pod.metadata), subresource: 'status' };
-      const body = { metadata: { uid }, status: { conditions: [condition] } };
-      await perform(client, { kind: 'patch', ref, patch: { kind: 'strategic', body } });
+      if (condition !== null) await perform(client, podStatusPatch(pod, { conditions: [condition] }));
     },
     /** Call this function when the pod has been scheduled or deleted. */
     forget: (uid: string) => void told.delete(uid),

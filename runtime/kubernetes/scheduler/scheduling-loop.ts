@@ -3,17 +3,13 @@
  * The API server runs in the same process, so the loop regularly yields to the event loop.
  */
 
-import type { Clock } from '../../base/clock.ts';
 import { nextTurn } from '../../base/host/time.ts';
 import type { Log } from '../../base/logging/log.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { ApiError } from '../api/status.ts';
 import { isNamespaceTerminating } from '../client/answers.ts';
+import { type ControllerDependencies, isUsualFailure } from '../client/machinery/controller.ts';
 
-export interface SchedulingLoopOptions {
-  readonly clock: Clock;
-  readonly log: Log;
-  readonly signal: AbortSignal;
+export interface SchedulingLoopOptions extends ControllerDependencies {
   /** Works on the first ready pod. Returns false if none is ready. */
   readonly work: () => boolean;
 }
@@ -58,14 +54,8 @@ export function schedulingLoop({ clock, log, signal, work }: SchedulingLoopOptio
   };
 }
 
-/**
- * Logs a failed write as a warning. Conflicts, missing pods, namespaces that are being deleted and a server
- * without a quorum are normal, so they are only debug messages.
- */
 function logFailure(log: Log, pod: string, error: unknown): void {
-  const isUsual =
-    error instanceof ApiError && ['Conflict', 'NotFound', 'ServiceUnavailable'].includes(error.reason);
   const fields = { pod, error: messageOf(error) };
-  if (isUsual || isNamespaceTerminating(error)) log.debug(fields, 'the scheduler tries again');
+  if (isUsualFailure(error) || isNamespaceTerminating(error)) log.debug(fields, 'the scheduler tries again');
   else log.warn(fields, 'the scheduler could not write its decision, and tries again');
 }

@@ -4,12 +4,15 @@
  * stop the controller.
  */
 
-import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/logging/log.ts';
+import { repeat } from '../../../base/repeat.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { ApiError } from '../../api/status.ts';
-import type { QueueMeter } from '../../apiserver/metrics/queue-metrics.ts';
-import { isNamespaceTerminating } from '../answers.ts';
+import { hasReason, isNamespaceTerminating } from '../answers.ts';
+import type { ApiClient } from '../api-client.ts';
+import type { ControllerContext } from '../controller-context.ts';
+import { keyOf } from '../object-ref.ts';
+import { perform, type Write } from '../writes.ts';
 import type { Informer } from './informer.ts';
 import { openWorkQueue, type WorkQueue } from './work-queue.ts';
 
@@ -21,7 +24,8 @@ export interface Source {
 
 export interface Controller<Observed, Action> {
   readonly name: string;
-  readonly sources: readonly Source[];
+  /** A plain informer stands for the keys of its own objects. */
+  readonly sources?: readonly (Informer | Source)[];
   /** Other informers that `observe` reads. The controller starts after they have synced. */
   readonly reads?: readonly Informer[];
   /** How many keys are worked on at a time. Default: 2. */
@@ -36,7 +40,7 @@ export interface Controller<Observed, Action> {
   /** Pure. */
   readonly plan: (observed: Observed) => readonly Action[];
   /** Called for one action after the other. If it rejects, the remaining actions are skipped. */
-  readonly act: (action: Action) => Promise<void>;
+  readonly act: (action: Action, key: string) => Promise<unknown>;
   /** Milliseconds until the key is checked again even without a change; null for never. */
   readonly againAfter?: (observed: Observed) => number | null;
   /** Keys that are checked at the start and then at this interval, even without a change. */
@@ -48,21 +52,27 @@ const lateMilliseconds = 50;
 /** A key that waits for a date is checked at least this often, because a timer misses steps of the clock. */
 const maxWaitMilliseconds = 3_600_000;
 
-export interface ControllerDependencies {
-  readonly clock: Clock;
-  readonly log: Log;
-  readonly signal: AbortSignal;
-  /** Returns the metrics for the queue of the controller with this name. */
-  readonly meterOf?: ((name: string) => QueueMeter) | undefined;
+export type ControllerDependencies = Pick<ControllerContext, 'clock' | 'log' | 'signal' | 'meterOf'>;
+
+/** A controller whose plan consists of writes. */
+export type Writer<Observed> = Omit<Controller<Observed, Write>, 'act'>;
+
+/** Runs a controller that sends its writes through `client`. */
+export function runWriter<Observed>(
+  context: ControllerDependencies,
+  client: ApiClient,
+  writer: Writer<Observed>,
+): WorkQueue {
+  return runController({ ...writer, act: (write) => perform(client, write) }, context);
 }
 
 export function runController<Observed, Action>(
   controller: Controller<Observed, Action>,
-  dependencies: ControllerDependencies,
+  { clock, log, signal, meterOf }: ControllerDependencies,
 ): WorkQueue {
-  const { name, sources, reads = [], workers = 2, observe, plan, act, againAfter } = controller;
+  const { name, reads = [], workers = 2, observe, plan, act, againAfter, regularly } = controller;
   const { isCurrent = () => true } = controller;
-  const { clock, log, signal, meterOf } = dependencies;
+  const sources = (controller.sources ?? []).map(sourceOf);
   const informers = [...sources.map(({ informer }) => informer), ...reads];
   const ready = Promise.all(informers.map(({ synced }) => synced));
   const work = async (key: string): Promise<void> => {
@@ -70,7 +80,7 @@ export function runController<Observed, Action>(
     const observed = await observe(key);
     for (const action of plan(observed)) {
       if (signal.aborted) return;
-      await act(action);
+      await act(action, key);
     }
     const milliseconds = againAfter?.(observed) ?? null;
     if (milliseconds !== null) queue.addAfter(key, Math.min(milliseconds, maxWaitMilliseconds));
@@ -92,8 +102,15 @@ export function runController<Observed, Action>(
         for (const key of object === null ? [] : keysOf(object)) queue.add(key);
     });
   }
-  repeat(controller, queue, dependencies);
+  if (regularly !== undefined)
+    void repeat({ clock, signal, everyMilliseconds: regularly.everyMilliseconds }, () => {
+      for (const key of regularly.keys()) queue.add(key);
+    });
   return queue;
+}
+
+function sourceOf(given: Informer | Source): Source {
+  return 'keysOf' in given ? given : { informer: given, keysOf: (object) => [keyOf(object)] };
 }
 
 /** A namespace that is being deleted refuses new objects until it is gone, so a retry is useless. */
@@ -101,33 +118,14 @@ function ignoreTerminating(error: unknown): void {
   if (!isNamespaceTerminating(error)) throw error;
 }
 
-function repeat<Observed, Action>(
-  { regularly }: Controller<Observed, Action>,
-  queue: WorkQueue,
-  { clock, signal }: ControllerDependencies,
-): void {
-  if (regularly === undefined) return;
-  const next = (): void => {
-    if (signal.aborted) return;
-    for (const key of regularly.keys()) queue.add(key);
-    const callOff = clock.after(regularly.everyMilliseconds, () => {
-      signal.removeEventListener('abort', callOff);
-      next();
-    });
-    signal.addEventListener('abort', callOff, { once: true });
-  };
-  next();
+/** Conflicts, missing objects and a server without a quorum are normal, so they deserve no warning. */
+export function isUsualFailure(error: unknown): boolean {
+  return hasReason(error, 'Conflict', 'NotFound', 'ServiceUnavailable');
 }
 
-/**
- * Logs failed work as a warning. Conflicts, missing objects and a server without a quorum are normal, so they
- * are only debug messages.
- */
 function logFailure(log: Log, controller: string, key: string, error: unknown, retryInMs: number): void {
-  const isUsual =
-    error instanceof ApiError && ['Conflict', 'NotFound', 'ServiceUnavailable'].includes(error.reason);
   const fields = { controller, key, retryInMs: Math.round(retryInMs), error: describe(error) };
-  if (isUsual) log.debug(fields, 'a controller tries again');
+  if (isUsualFailure(error)) log.debug(fields, 'a controller tries again');
   else log.warn(fields, 'a controller could not do its work, and tries again');
 }
 

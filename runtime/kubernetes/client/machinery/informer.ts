@@ -184,7 +184,6 @@ async function listAll(
   { client, of, signal }: InformerOptions,
   { put, remove, keys }: Copy,
 ): Promise<string> {
-  const seen = new Set<string>();
   const objects: ApiObject[] = [];
   let next = '';
   let version = '';
@@ -196,7 +195,7 @@ async function listAll(
     next = part.continue;
     version = part.resourceVersion;
   } while (next !== '');
-  for (const object of objects) seen.add(keyOf(object));
+  const seen = new Set(objects.map(keyOf));
   for (const key of keys()) if (!seen.has(key)) remove(key);
   for (const object of objects) put(object);
   return version;

@@ -6,8 +6,9 @@
  */
 
 import { type Clock, pause } from '../../../base/clock.ts';
-import type { Log } from '../../../base/logging/log.ts';
+import { within } from '../../../base/within.ts';
 import type { ApiClient } from '../api-client.ts';
+import type { ControllerContext } from '../controller-context.ts';
 import { type Outcome, openLeaseObject } from './lease-object.ts';
 
 /**
@@ -22,20 +23,15 @@ export interface LeaseLock {
   readonly scale?: number;
 }
 
-export interface LeaderOptions {
+export interface LeaderOptions extends Pick<ControllerContext, 'clock' | 'random' | 'log' | 'signal'> {
   readonly client: ApiClient;
   readonly lease: { readonly namespace: string; readonly name: string };
   /** This candidate's datastore lease, which decides the election. The Lease object shows the result. */
   readonly lock: LeaseLock;
   /** Identifies this candidate. The identity must be unique: a restarted process needs a new one. */
   readonly identity: string;
-  readonly clock: Clock;
-  /** A random number from 0 to 1. */
-  readonly random: () => number;
-  readonly log: Log;
   /** Does the leader's work until `term.signal` aborts. Resolves when all of it has stopped. */
   readonly lead: (term: Term) => Promise<void>;
-  readonly signal: AbortSignal;
 }
 
 /** The time in which a candidate leads. */
@@ -89,7 +85,7 @@ export async function standForLeader(options: LeaderOptions): Promise<void> {
  */
 async function leadWhileHeld(
   { clock, log, lead, signal, identity }: LeaderOptions,
-  leadership: Leadership,
+  leadership: ReturnType<typeof leadershipOf>,
   heldSinceMilliseconds: number,
 ): Promise<boolean> {
   const stop = new AbortController();
@@ -149,18 +145,7 @@ async function endsInTime(leading: Promise<void>, clock: Clock, signal: AbortSig
   return Promise.race([leading.then(() => true), late()]).finally(() => ended.abort());
 }
 
-interface Leadership {
-  /** Takes or renews the leadership. */
-  readonly hold: () => Promise<Outcome>;
-  readonly scale: number;
-  /**
-   * Gives up the leadership, so that another candidate can take over at once. Does nothing if this candidate
-   * does not lead.
-   */
-  readonly release: () => Promise<void>;
-}
-
-function leadershipOf({ client, lease, lock, identity, clock, log, signal }: LeaderOptions): Leadership {
+function leadershipOf({ client, lease, lock, identity, clock, log, signal }: LeaderOptions) {
   const object = openLeaseObject({ client, ref: lease, identity, clock });
   const { scale = 1 } = lock;
   const take = async (): Promise<Outcome> => {
@@ -182,6 +167,7 @@ function leadershipOf({ client, lease, lock, identity, clock, log, signal }: Lea
       void outcome.then(end);
     });
   return {
+    /** Takes or renews the leadership. */
     hold: () => {
       const outcome = take().catch((error: unknown): Outcome => {
         log.debug({ error: String(error) }, 'could not get the lease of the controllers');
@@ -190,12 +176,13 @@ function leadershipOf({ client, lease, lock, identity, clock, log, signal }: Lea
       return inTime(outcome);
     },
     scale,
+    /**
+     * Gives up the leadership, so that another candidate can take over at once. Does nothing if this
+     * candidate does not lead.
+     */
     release: async () => {
       // If the release is not answered in time, the lease just expires later.
-      const released = Promise.allSettled([object.release(), lock.release()]);
-      const answered = new AbortController();
-      const late = pause(clock, retryMilliseconds, answered.signal);
-      await Promise.race([released, late]).finally(() => answered.abort());
+      await within(retryMilliseconds, Promise.allSettled([object.release(), lock.release()]), clock);
     },
   };
 }

@@ -3,6 +3,7 @@
  * It measures with its own clock how long a lease has not changed, because the clocks of machines may differ.
  * (k8s.io/client-go/tools/leaderelection) Pure.
  */
+
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import type { Lease } from '../../api/schemas/generated/types/api-coordination-v1.ts';
 

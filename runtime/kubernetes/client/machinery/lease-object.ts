@@ -5,7 +5,7 @@
 
 import { type Clock, microTimeOf } from '../../../base/clock.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { ApiError } from '../../api/status.ts';
+import { hasReason } from '../answers.ts';
 import type { ApiClient } from '../api-client.ts';
 import { resources } from '../object-ref.ts';
 import { decideLease, releasedLease } from './lease-decision.ts';
@@ -20,22 +20,13 @@ export interface LeaseObjectOptions {
   readonly clock: Clock;
 }
 
-export interface LeaseObject {
-  /**
-   * Records in the object that this candidate leads. Returns 'taken' while a program that was elected through
-   * this object alone still holds it. Rejects with `ApiError`.
-   */
-  readonly announce: () => Promise<Outcome>;
-  readonly release: () => Promise<void>;
-}
-
 const announceIntervalMilliseconds = 60_000;
 /** An announcement is renewed after a third of its duration, which then doubles. */
 const announced = { firstSeconds: 180, maxSeconds: 10_800 };
 /** A write that has no answer after this time is repeated. */
 const pendingMilliseconds = 15_000;
 
-export function openLeaseObject({ client, ref, identity, clock }: LeaseObjectOptions): LeaseObject {
+export function openLeaseObject({ client, ref, identity, clock }: LeaseObjectOptions) {
   let seen: { readonly version: string; readonly atMilliseconds: number } | null = null;
   let held: ApiObject | null = null;
   let announcedMilliseconds: number | null = null;
@@ -90,7 +81,11 @@ export function openLeaseObject({ client, ref, identity, clock }: LeaseObjectOpt
     return outcome;
   };
   return {
-    announce: async () => {
+    /**
+     * Records in the object that this candidate leads. Returns 'taken' while a program that was elected
+     * through this object alone still holds it. Rejects with `ApiError`.
+     */
+    announce: async (): Promise<Outcome> => {
       if (announcedMilliseconds === null) return announce();
       // A slow or failed write must not end the leadership. If it finds another holder, the next call says
       // so.
@@ -109,5 +104,5 @@ export function openLeaseObject({ client, ref, identity, clock }: LeaseObjectOpt
 }
 
 function isRace(error: unknown): boolean {
-  return error instanceof ApiError && ['AlreadyExists', 'Conflict', 'NotFound'].includes(error.reason);
+  return hasReason(error, 'AlreadyExists', 'Conflict', 'NotFound');
 }

@@ -29,11 +29,16 @@ export function claimableBy<Type>(lister: Lister<Type>, { metadata }: ApiObject)
 /** Returns the `keysOf` for owned objects: the key of the controller, or of the owners that may adopt it. */
 export function ownerKeys(kind: string, owners: Lister): (object: ApiObject) => readonly string[] {
   return (object) => {
-    const { namespace = '' } = object.metadata;
-    const owner = controllerOf(object);
-    if (owner === null) return ownersFor(object, owners.inNamespace(namespace)).map(keyOf);
-    return owner.kind === kind ? [keyOf({ metadata: { namespace, name: owner.name } })] : [];
+    if (controllerOf(object) !== null) return controllerKeys(kind, object);
+    return ownersFor(object, owners.inNamespace(object.metadata.namespace ?? '')).map(keyOf);
   };
+}
+
+/** Returns the key of the object's controller, if it has this kind. */
+export function controllerKeys(kind: string, object: ApiObject): readonly string[] {
+  const { namespace = '' } = object.metadata;
+  const owner = controllerOf(object);
+  return owner?.kind === kind ? [keyOf({ metadata: { namespace, name: owner.name } })] : [];
 }
 
 /** Reads only the objects that have the rarest of the labels. */

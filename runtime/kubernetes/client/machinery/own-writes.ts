@@ -3,30 +3,17 @@
  * informers that lag behind would repeat the write, and might create the same pods twice.
  */
 
-import type { Clock } from '../../../base/clock.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { isDeleted } from '../../api/objects/object-state.ts';
 import { ApiError } from '../../api/status.ts';
 import { nullIfMissing } from '../answers.ts';
 import type { ApiClient } from '../api-client.ts';
+import type { ControllerContext } from '../controller-context.ts';
 import type { Write } from '../writes.ts';
-import type { Informers } from './informers.ts';
+import { runController, type Writer } from './controller.ts';
 
-export interface OwnWrites {
-  /**
-   * Sends a write for a key of the controller's work queue. For a patch or a deletion, a missing object is
-   * not an error.
-   * @returns the server's answer; null after a deletion, and for a missing object
-   * @throws ApiError
-   */
-  readonly send: (key: string, write: Write) => Promise<ApiObject | null>;
-  /** Whether the informers show all writes for this key. Pass it to `runController` as `isCurrent`. */
-  readonly areShown: (key: string) => boolean;
-}
-
-export interface OwnWritesOptions {
+export interface OwnWritesOptions extends Pick<ControllerContext, 'informers' | 'clock'> {
   readonly client: ApiClient;
-  readonly informers: Informers;
-  readonly clock: Clock;
 }
 
 interface Awaited {
@@ -42,13 +29,29 @@ const maxMilliseconds = 300_000;
 /** A failed write may still take effect. If it does, the informers show it within this time. */
 const uncertainMilliseconds = 2_000;
 
-export function openOwnWrites({ client, informers, clock }: OwnWritesOptions): OwnWrites {
+/** Like `runWriter`, but a key waits until the informers show the writes of its last plan. */
+export function runTrackedWriter<Observed>(
+  context: ControllerContext,
+  client: ApiClient,
+  writer: Writer<Observed>,
+): void {
+  const { send, areShown } = openOwnWrites({ ...context, client });
+  runController({ ...writer, isCurrent: areShown, act: (write, key) => send(key, write) }, context);
+}
+
+export function openOwnWrites({ client, informers, clock }: OwnWritesOptions) {
   const awaited = new Map<string, readonly Awaited[]>();
   const add = (key: string, isShown: () => boolean): void => {
     awaited.set(key, [...(awaited.get(key) ?? []), { isShown, sinceMilliseconds: clock.now() }]);
   };
   return {
-    send: async (key, write) => {
+    /**
+     * Sends a write for a key of the controller's work queue. For a patch or a deletion, a missing object is
+     * not an error.
+     * @returns the server's answer; null after a deletion, and for a missing object
+     * @throws ApiError
+     */
+    send: async (key: string, write: Write): Promise<ApiObject | null> => {
       if (write.kind === 'remove') {
         const { ref, options = {} } = write;
         const informer = informers.of(ref);
@@ -67,7 +70,8 @@ export function openOwnWrites({ client, informers, clock }: OwnWritesOptions): O
       add(key, () => informer.hasReached(resourceVersion));
       return written;
     },
-    areShown: (key) => {
+    /** Whether the informers show all writes for this key. Pass it to `runController` as `isCurrent`. */
+    areShown: (key: string): boolean => {
       const nowMilliseconds = clock.now();
       const left = (awaited.get(key) ?? []).filter(
         ({ isShown, sinceMilliseconds }) =>
@@ -94,7 +98,7 @@ function sendObject(client: ApiClient, write: Exclude<Write, { kind: 'remove' }>
 /** Whether the informer shows that the object is deleted, or is being deleted. */
 function isRemoved(object: ApiObject | null, uid: string | undefined): boolean {
   const isAnother = uid !== undefined && object?.metadata.uid !== uid;
-  return object === null || isAnother || object.metadata.deletionTimestamp !== undefined;
+  return object === null || isAnother || isDeleted(object);
 }
 
 /** True if the write may or may not have taken effect, for example because the datastore has no quorum. */

@@ -3,9 +3,9 @@
  * without an owner is adopted. An owned object that no longer matches the selector is released.
  * (pkg/controller/controller_ref_manager.go) Pure.
  */
+
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
-import type { WithMetadata } from '../../api/objects/object-state.ts';
-import { isDeleted } from '../../api/objects/object-state.ts';
+import { isDeleted, type WithMetadata } from '../../api/objects/object-state.ts';
 import type { ReplicationController } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { LabelSelector, OwnerReference } from '../../api/schemas/generated/types/meta-v1.ts';
 import { isEmptySelector, selects } from '../../apiserver/kinds/meta/selection.ts';

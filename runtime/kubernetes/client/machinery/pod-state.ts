@@ -1,5 +1,6 @@
 /** Reads from a pod's status whether it runs, is ready and is available. (pkg/api/v1/pod/util.go) Pure. */
 import type { PodObject } from '../../api/objects/object-bytes.ts';
+import { isDeleted } from '../../api/objects/object-state.ts';
 import type { PodCondition } from '../../api/schemas/generated/types/api-core-v1.ts';
 
 /** Whether all containers of the pod have ended for good. */
@@ -9,7 +10,7 @@ export function hasEnded(pod: PodObject): boolean {
 
 /** Whether the pod counts as a replica: it has not ended, and is not being deleted. */
 export function isActive(pod: PodObject): boolean {
-  return !hasEnded(pod) && pod.metadata.deletionTimestamp === undefined;
+  return !hasEnded(pod) && !isDeleted(pod);
 }
 
 /** Returns '' until the pod is bound to a node. */

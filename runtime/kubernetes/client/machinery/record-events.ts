@@ -9,6 +9,7 @@ import type { Log } from '../../../base/logging/log.ts';
 import type { ApiObject, ObjectMetadata } from '../../api/objects/object-bytes.ts';
 import type { Event } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { ApiError } from '../../api/status.ts';
+import { nullIfMissing } from '../answers.ts';
 import type { ApiClient } from '../api-client.ts';
 import { refIn, resources } from '../object-ref.ts';
 
@@ -99,13 +100,8 @@ async function repeat(
 ): Promise<boolean> {
   event.count += 1;
   const body = { count: event.count, lastTimestamp: now };
-  try {
-    await client.patch(refIn(resources.events, metadata), { kind: 'merge', body });
-    return true;
-  } catch (error) {
-    if (error instanceof ApiError && error.reason === 'NotFound') return false;
-    throw error;
-  }
+  const patched = client.patch(refIn(resources.events, metadata), { kind: 'merge', body });
+  return (await patched.catch(nullIfMissing)) !== null;
 }
 
 function remember<Value>(map: Map<string, Value>, key: string, value: Value): void {

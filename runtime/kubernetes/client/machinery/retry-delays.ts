@@ -12,26 +12,21 @@ const usualLongestMilliseconds = 1_000_000;
 const burst = 100;
 const refillMilliseconds = 100;
 
-export interface RetryDelays {
-  /** @returns milliseconds to wait */
-  readonly next: (key: string, nowMilliseconds: number) => number;
-  /** Call this after a success, so that the next failure counts as the first. */
-  readonly forget: (key: string) => void;
-}
-
 /** @param maxMilliseconds the longest delay of a key, unless too many keys retry together */
-export function retryDelays(maxMilliseconds = usualLongestMilliseconds): RetryDelays {
+export function retryDelays(maxMilliseconds = usualLongestMilliseconds) {
   const failures = new Map<string, number>();
   /** The time at which the bucket will be full again, unless more tokens are taken. */
   let fullAtMilliseconds = Number.NEGATIVE_INFINITY;
   return {
-    next: (key, nowMilliseconds) => {
+    /** @returns milliseconds to wait */
+    next: (key: string, nowMilliseconds: number): number => {
       const count = failures.get(key) ?? 0;
       failures.set(key, count + 1);
       const own = backoff(count, { first: firstMilliseconds, max: maxMilliseconds });
       fullAtMilliseconds = Math.max(fullAtMilliseconds, nowMilliseconds) + refillMilliseconds;
       return Math.max(own, fullAtMilliseconds - nowMilliseconds - burst * refillMilliseconds);
     },
-    forget: (key) => void failures.delete(key),
+    /** Call this after a success, so that the next failure counts as the first. */
+    forget: (key: string) => void failures.delete(key),
   };
 }

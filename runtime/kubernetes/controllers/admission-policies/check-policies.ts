@@ -8,9 +8,9 @@ import type {
   ValidatingAdmissionPolicy,
 } from '../../api/schemas/generated/types/api-admissionregistration-v1.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
-import { runController } from '../../client/machinery/controller.ts';
+import { runWriter } from '../../client/machinery/controller.ts';
 import { keyOf, refIn, resources } from '../../client/object-ref.ts';
-import { perform, type Write } from '../../client/writes.ts';
+import type { Write } from '../../client/writes.ts';
 
 /** Checks the expressions of a policy against the schemas of the kinds that the policy matches. */
 export type CheckPolicy = (policy: ApiObject) => Promise<readonly ExpressionWarning[]>;
@@ -42,20 +42,16 @@ export function planPolicyStatus({ policy, warnings }: ObservedPolicy): readonly
 export function runPolicyChecks(context: ControllerContext, check: CheckPolicy): void {
   const client = context.clientOf(controllerName);
   const policies = context.informers.of(resources.admissionPolicies);
-  runController(
-    {
-      name: 'admission policy types',
-      sources: [{ informer: policies, keysOf: (policy) => (isChecked(policy) ? [] : [keyOf(policy)]) }],
-      observe: async (key): Promise<ObservedPolicy> => {
-        const policy = policies.lister.byKey(key);
-        if (policy === null || isChecked(policy)) return { policy: null, warnings: [] };
-        return { policy, warnings: await check(policy) };
-      },
-      plan: planPolicyStatus,
-      act: (write: Write) => perform(client, write),
+  runWriter(context, client, {
+    name: 'admission policy types',
+    sources: [{ informer: policies, keysOf: (policy) => (isChecked(policy) ? [] : [keyOf(policy)]) }],
+    observe: async (key): Promise<ObservedPolicy> => {
+      const policy = policies.lister.byKey(key);
+      if (policy === null || isChecked(policy)) return { policy: null, warnings: [] };
+      return { policy, warnings: await check(policy) };
     },
-    context,
-  );
+    plan: planPolicyStatus,
+  });
 }
 
 function isChecked(policy: ObjectLike<ValidatingAdmissionPolicy>): boolean {

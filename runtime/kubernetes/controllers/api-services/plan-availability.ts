@@ -8,7 +8,7 @@ import type { Service } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { EndpointSlice } from '../../api/schemas/generated/types/api-discovery-v1.ts';
 import type { APIService } from '../../api/schemas/generated/types/apiregistration-v1.ts';
 import { resources } from '../../client/object-ref.ts';
-import type { Write } from '../../client/writes.ts';
+import { statusUpdate, type Write } from '../../client/writes.ts';
 
 export interface ObservedAvailability {
   /** null if the APIService was deleted, or if this server serves its group-version itself */
@@ -60,11 +60,7 @@ export function failed(reason: string, message: string): Verdict {
   return { status: 'False', reason, message };
 }
 
-export function serviceOf(apiService: ObjectLike<APIService>): {
-  readonly namespace: string;
-  readonly name: string;
-  readonly port: number;
-} {
+export function serviceOf(apiService: ObjectLike<APIService>) {
   const service = apiService.spec?.service;
   return {
     namespace: service?.namespace ?? '',
@@ -97,6 +93,5 @@ export function planAvailability({ apiService, verdict, now }: ObservedAvailabil
   const since = isSame ? old?.lastTransitionTime || now : now;
   const condition = { type: 'Available', status, lastTransitionTime: since, reason, message };
   const conditions = [...before.filter((one) => one !== old), condition];
-  const object = { ...apiService, status: { ...apiService.status, conditions } };
-  return [{ kind: 'update', of: resources.apiServices, object, subresource: 'status' }];
+  return [statusUpdate(resources.apiServices, apiService, { ...apiService.status, conditions })];
 }

@@ -34,12 +34,8 @@ export function wantedLocalServices(
   definitions: readonly ObjectLike<CustomResourceDefinition>[],
 ): ReadonlyMap<string, ApiObject> {
   const all = new Map<string, ApiObject>();
-  const put = (
-    { group, version }: GroupVersionName,
-    priority: typeof customPriority,
-    label: string,
-  ): void => {
-    const object = localService({ group, version }, priority, label);
+  const put = (name: GroupVersionName, priority: typeof customPriority, label: string): void => {
+    const object = localService(name, priority, label);
     all.set(object.metadata.name ?? '', object);
   };
   for (const one of definitions.flatMap(versionsOf)) put(one, customPriority, 'true');

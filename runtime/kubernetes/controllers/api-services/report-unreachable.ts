@@ -7,10 +7,10 @@
 import { type Clock, realClock, timeOf } from '../../../base/clock.ts';
 import type { Log } from '../../../base/logging/log.ts';
 import { hasCondition } from '../../api/objects/object-state.ts';
-import { groups, type UserInfo } from '../../api/user.ts';
 import type { ApiServer } from '../../apiserver/http/api-server.ts';
 import { type ApiClient, apiClient } from '../../client/api-client.ts';
 import { resources } from '../../client/object-ref.ts';
+import { masterUser } from '../../client/open-context.ts';
 import { perform } from '../../client/writes.ts';
 import { failed, isRemote, planAvailability } from './plan-availability.ts';
 import type { CheckApiService } from './run-api-services.ts';
@@ -31,7 +31,7 @@ const recheckPauseMilliseconds = 5_000;
  *   resolves when the check is done and a changed status is written.
  */
 export function reportUnreachable({ server, log, check, clock = realClock }: ReportOptions) {
-  const client = apiClient({ server, user: reporter, userAgent: 'kube-aggregator' });
+  const client = apiClient({ server, user: masterUser, userAgent: 'kube-aggregator' });
   const asked = new Map<string, number>();
   return async (name: string): Promise<void> => {
     if (clock.now() - (asked.get(name) ?? -recheckPauseMilliseconds) < recheckPauseMilliseconds) return;
@@ -53,10 +53,3 @@ async function report(client: ApiClient, name: string, check: CheckApiService, n
   const verdict = failed('FailedDiscoveryCheck', why);
   for (const write of planAvailability({ apiService, verdict, now })) await perform(client, write);
 }
-
-const reporter: UserInfo = {
-  name: 'system:apiserver',
-  uid: '',
-  extra: {},
-  groups: [groups.masters, groups.authenticated],
-};

@@ -8,9 +8,8 @@ import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { builtInGroupVersions } from '../../apiserver/resources/built-in.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
-import { runController } from '../../client/machinery/controller.ts';
+import { runWriter } from '../../client/machinery/controller.ts';
 import { keyOf, resources } from '../../client/object-ref.ts';
-import { perform, type Write } from '../../client/writes.ts';
 import {
   decideAvailability,
   failed,
@@ -39,23 +38,16 @@ export function runLocalApiServices(context: ControllerContext, client: ApiClien
   const apiServices = context.informers.of(resources.apiServices);
   const definitions = context.informers.of(resources.customResourceDefinitions, { keep: withoutSchemas });
   const builtInNames = [...wantedLocalServices(builtInGroupVersions(), []).keys()];
-  runController(
-    {
-      name: 'local API services',
-      sources: [
-        { informer: apiServices, keysOf: ({ metadata }) => [metadata.name ?? ''] },
-        { informer: definitions, keysOf: namesOfDefinition },
-      ],
-      observe: (name): ObservedLocal => ({
-        existing: apiServices.lister.byKey(name),
-        wanted: wantedLocalServices(builtInGroupVersions(), definitions.lister.all()).get(name) ?? null,
-      }),
-      plan: planLocalService,
-      act: (write: Write) => perform(client, write),
-      regularly: { keys: () => builtInNames, everyMilliseconds: repairMilliseconds },
-    },
-    context,
-  );
+  runWriter(context, client, {
+    name: 'local API services',
+    sources: [apiServices, { informer: definitions, keysOf: namesOfDefinition }],
+    observe: (name): ObservedLocal => ({
+      existing: apiServices.lister.byKey(name),
+      wanted: wantedLocalServices(builtInGroupVersions(), definitions.lister.all()).get(name) ?? null,
+    }),
+    plan: planLocalService,
+    regularly: { keys: () => builtInNames, everyMilliseconds: repairMilliseconds },
+  });
 }
 
 const repairMilliseconds = 60_000;
@@ -88,30 +80,26 @@ export function runAvailability(context: ControllerContext, client: ApiClient, c
     const verdict = availability ?? verdictOf(await check(apiService));
     return { apiService, verdict, now };
   };
-  runController(
-    {
-      name: 'API service availability',
-      sources: [
-        { informer: apiServices, keysOf: (object) => (isRemote(object) ? [keyOf(object)] : []) },
-        {
-          informer: services,
-          keysOf: ({ metadata }) => ofService(metadata.namespace ?? '', metadata.name ?? ''),
-        },
-        {
-          informer: slices,
-          keysOf: (slice) => ofService(slice.metadata.namespace ?? '', serviceNameOf(slice)),
-        },
-      ],
-      observe,
-      plan: planAvailability,
-      act: (write: Write) => perform(client, write),
-      againAfter: ({ verdict }) => {
-        if (verdict === null) return null;
-        return verdict.status === 'True' ? recheckAvailableMilliseconds : recheckUnavailableMilliseconds;
+  runWriter(context, client, {
+    name: 'API service availability',
+    sources: [
+      { informer: apiServices, keysOf: (object) => (isRemote(object) ? [keyOf(object)] : []) },
+      {
+        informer: services,
+        keysOf: ({ metadata }) => ofService(metadata.namespace ?? '', metadata.name ?? ''),
       },
+      {
+        informer: slices,
+        keysOf: (slice) => ofService(slice.metadata.namespace ?? '', serviceNameOf(slice)),
+      },
+    ],
+    observe,
+    plan: planAvailability,
+    againAfter: ({ verdict }) => {
+      if (verdict === null) return null;
+      return verdict.status === 'True' ? recheckAvailableMilliseconds : recheckUnavailableMilliseconds;
     },
-    context,
-  );
+  });
 }
 
 function verdictOf(failure: string | null) {

@@ -7,6 +7,7 @@
 import { createHmac } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import type { ObjectLike } from '../../api/objects/object-bytes.ts';
+import { isDeleted } from '../../api/objects/object-state.ts';
 import type { ConfigMap, Secret } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { expiresIn } from '../../apiserver/authentication/bootstrap-token.ts';
 import { resources } from '../../client/object-ref.ts';
@@ -54,7 +55,7 @@ export function planSignatures(
 function signs(secret: ObjectLike<Secret>, nowMilliseconds: number): boolean {
   const id = textOf(secret, 'token-id');
   return (
-    secret.metadata.deletionTimestamp === undefined &&
+    !isDeleted(secret) &&
     /^[a-z0-9]{6}$/.test(id) &&
     secret.metadata.name === `bootstrap-token-${id}` &&
     /^[a-z0-9]{16}$/.test(textOf(secret, 'token-secret')) &&

@@ -1,9 +1,8 @@
 /** The controllers for bootstrap tokens: one deletes expired tokens, the other signs `cluster-info`. */
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
-import { runController } from '../../client/machinery/controller.ts';
+import { runWriter } from '../../client/machinery/controller.ts';
 import { keyOf, resources } from '../../client/object-ref.ts';
-import { perform, type Write } from '../../client/writes.ts';
 import { planSignatures, planTokenRemoval, tokenExpiresIn, tokenType } from './plan-tokens.ts';
 
 const namespace = 'kube-system';
@@ -17,37 +16,29 @@ export function runBootstrapTokens(context: ControllerContext): void {
   });
   const isToken = ({ metadata }: ApiObject): boolean => metadata.namespace === namespace;
   const cleaner = context.clientOf('token-cleaner');
-  runController<ApiObject | null, Write>(
-    {
-      name: 'token cleaner',
-      sources: [{ informer: secrets, keysOf: (secret) => (isToken(secret) ? [keyOf(secret)] : []) }],
-      observe: (key) => secrets.lister.byKey(key),
-      plan: (secret) => planTokenRemoval(secret, clock.wallNow()),
-      act: (write) => perform(cleaner, write),
-      againAfter: (secret) => (secret === null ? null : tokenExpiresIn(secret, clock.wallNow()) || null),
-    },
-    context,
-  );
+  runWriter(context, cleaner, {
+    name: 'token cleaner',
+    sources: [{ informer: secrets, keysOf: (secret) => (isToken(secret) ? [keyOf(secret)] : []) }],
+    observe: (key) => secrets.lister.byKey(key),
+    plan: (secret) => planTokenRemoval(secret, clock.wallNow()),
+    againAfter: (secret) => (secret === null ? null : tokenExpiresIn(secret, clock.wallNow()) || null),
+  });
   const signer = context.clientOf('bootstrap-signer');
-  const name = clusterInfo.name;
-  runController<readonly Write[], Write>(
-    {
-      name: 'bootstrap signer',
-      workers: 1,
-      sources: [
-        { informer: secrets, keysOf: (secret) => (isToken(secret) ? [name] : []) },
-        {
-          informer: configMaps,
-          keysOf: ({ metadata }) => (metadata.namespace === clusterInfo.namespace ? [name] : []),
-        },
-      ],
-      observe: () => {
-        const found = configMaps.lister.get(clusterInfo.namespace, name);
-        return planSignatures(found, secrets.lister.inNamespace(namespace), clock.wallNow());
+  const { name } = clusterInfo;
+  runWriter(context, signer, {
+    name: 'bootstrap signer',
+    workers: 1,
+    sources: [
+      { informer: secrets, keysOf: (secret) => (isToken(secret) ? [name] : []) },
+      {
+        informer: configMaps,
+        keysOf: ({ metadata }) => (metadata.namespace === clusterInfo.namespace ? [name] : []),
       },
-      plan: (writes) => writes,
-      act: (write) => perform(signer, write),
+    ],
+    observe: () => {
+      const found = configMaps.lister.get(clusterInfo.namespace, name);
+      return planSignatures(found, secrets.lister.inNamespace(namespace), clock.wallNow());
     },
-    context,
-  );
+    plan: (writes) => writes,
+  });
 }

@@ -6,13 +6,13 @@
  */
 
 import { backoff } from '../../../base/backoff.ts';
-import { type Clock, pause } from '../../../base/clock.ts';
+import { pause } from '../../../base/clock.ts';
 import { addressIn, keyAnnotation, readAddressRange } from '../../../base/cluster-network.ts';
-import type { Log } from '../../../base/logging/log.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { type DefaultsStore, eachOf, installDefaults } from '../../apiserver/access/install-defaults.ts';
 import { systemPriorityClasses } from '../../apiserver/kinds/scheduling/system-priority-classes.ts';
 import type { ApiClient } from '../../client/api-client.ts';
+import type { ControllerContext } from '../../client/controller-context.ts';
 import { patientClient } from '../../client/machinery/patient-client.ts';
 import { type ResourceName, refIn, resources } from '../../client/object-ref.ts';
 import { perform } from '../../client/writes.ts';
@@ -25,13 +25,10 @@ import {
 } from './extension-authentication.ts';
 import { flowControlDefaults, repairedDefault } from './flow-control.ts';
 import { type KubernetesService, kubernetesServiceRef, planKubernetesService } from './kubernetes-service.ts';
-import { systemNamespaces } from './namespaces.ts';
 
-export interface BootstrapOptions {
+export interface BootstrapOptions extends Pick<ControllerContext, 'clock' | 'log'> {
   /** The client's user must be allowed to do everything, because no roles exist yet. */
   readonly client: ApiClient;
-  readonly clock: Clock;
-  readonly log: Log;
   /** Returns null while the cluster's members are unknown. */
   readonly kubernetesService: () => KubernetesService | null;
   /** Returns null while this node does not know the CA certificates. */
@@ -219,3 +216,11 @@ function defaultsStore(client: ApiClient): DefaultsStore {
     remove: (kind, namespace, name, uid) => client.remove({ ...ofKind(kind), namespace, name }, { uid }),
   };
 }
+
+/** In the order of creation. `kube-system` is first, because the controllers' lease is in it. */
+const systemNamespaces: readonly ApiObject[] = [
+  'kube-system',
+  'default',
+  'kube-public',
+  'kube-node-lease',
+].map((name) => ({ kind: 'Namespace', apiVersion: 'v1', metadata: { name } }));

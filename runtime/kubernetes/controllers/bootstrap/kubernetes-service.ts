@@ -6,7 +6,7 @@ import { isIPv6 } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { checkOrdinaryAddress } from '../../apiserver/kinds/meta/addresses.ts';
-import { resources } from '../../client/object-ref.ts';
+import { type ResourceName, resources } from '../../client/object-ref.ts';
 import type { Write } from '../../client/writes.ts';
 
 export interface KubernetesService {
@@ -63,11 +63,7 @@ function addressesOf({ clusterIp, addresses }: KubernetesService): readonly stri
   return [...new Set(addresses)].filter(fit).sort();
 }
 
-function replaced(
-  of: (typeof resources)[keyof typeof resources],
-  existing: ApiObject | null,
-  wanted: ApiObject,
-): Write[] {
+function replaced(of: ResourceName, existing: ApiObject | null, wanted: ApiObject): Write[] {
   if (existing === null) return [createOf(of, wanted)];
   const { metadata, ...content } = wanted;
   const labels = { ...existing.metadata.labels, ...metadata.labels };
@@ -75,7 +71,7 @@ function replaced(
   return isDeepStrictEqual(next, existing) ? [] : [{ kind: 'update', of, object: next }];
 }
 
-function createOf(of: (typeof resources)[keyof typeof resources], object: ApiObject): Write {
+function createOf(of: ResourceName, object: ApiObject): Write {
   return { kind: 'create', of, object };
 }
 

@@ -11,7 +11,7 @@ import type {
   CertificateSigningRequestCondition,
 } from '../../api/schemas/generated/types/api-certificates-v1.ts';
 import { resources } from '../../client/object-ref.ts';
-import { removalOf, type Write } from '../../client/writes.ts';
+import { removalOf, statusUpdate, type Write } from '../../client/writes.ts';
 import type { RequestContents } from './signer.ts';
 
 const prefix = 'kubernetes.io/';
@@ -117,12 +117,7 @@ export function refused(request: ObjectLike<CertificateSigningRequest>, message:
 /** @param certificate in PEM */
 export function issued(request: ObjectLike<CertificateSigningRequest>, certificate: string): Write {
   const status = { ...request.status, certificate: Buffer.from(certificate).toString('base64') };
-  return {
-    kind: 'update',
-    of: resources.certificateRequests,
-    object: { ...request, status },
-    subresource: 'status',
-  };
+  return statusUpdate(resources.certificateRequests, request, status);
 }
 
 const hourMilliseconds = 3_600_000;

@@ -1,14 +1,15 @@
 /** Approves and signs requests for certificates, and deletes old ones. */
 import { X509Certificate } from 'node:crypto';
 import { timeOf } from '../../../base/clock.ts';
+import { orNull } from '../../../base/or-null.ts';
 import type { ObjectLike } from '../../api/objects/object-bytes.ts';
 import type { SubjectAccessReview } from '../../api/schemas/generated/types/api-authorization-v1.ts';
 import type { CertificateSigningRequest } from '../../api/schemas/generated/types/api-certificates-v1.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
-import { runController } from '../../client/machinery/controller.ts';
+import { runWriter } from '../../client/machinery/controller.ts';
 import { defineResource, keyOf, resources } from '../../client/object-ref.ts';
-import { perform, type Write } from '../../client/writes.ts';
+import type { Write } from '../../client/writes.ts';
 import {
   approved,
   isOpen,
@@ -50,27 +51,23 @@ export function runCertificates(context: ControllerContext, sign: CertificateSig
   const { clock, informers } = context;
   const client = context.clientOf('certificate-controller');
   const requests = informers.of(resources.certificateRequests);
-  runController<Decided, Write>(
-    {
-      name: 'certificates',
-      sources: [{ informer: requests, keysOf: (request) => [keyOf(request)] }],
-      // Approving and signing need answers from others (access reviews, the signer). So the decision is made
-      // here, not in `plan`.
-      observe: async (key) => {
-        const request = requests.lister.byKey(key);
-        if (request === null) return decided([]);
-        const old = removals(request, clock.wallNow(), expiryOf(request));
-        if (old.length > 0) return decided(old);
-        if (isOpen(request)) return await approve(client, request);
-        return decided(isToSign(request) ? await signOrRefuse(request, sign, timeOf(clock.wallNow())) : []);
-      },
-      plan: ({ writes }) => writes,
-      act: (write) => perform(client, write),
-      againAfter: ({ isUnanswered }) => (isUnanswered ? askAgainMilliseconds : null),
-      regularly: { keys: () => requests.lister.all().map(keyOf), everyMilliseconds: cleaningMilliseconds },
+  runWriter<Decided>(context, client, {
+    name: 'certificates',
+    sources: [requests],
+    // Approving and signing need answers from others (access reviews, the signer). So the decision is made
+    // here, not in `plan`.
+    observe: async (key) => {
+      const request = requests.lister.byKey(key);
+      if (request === null) return decided([]);
+      const old = removals(request, clock.wallNow(), expiryOf(request));
+      if (old.length > 0) return decided(old);
+      if (isOpen(request)) return await approve(client, request);
+      return decided(isToSign(request) ? await signOrRefuse(request, sign, timeOf(clock.wallNow())) : []);
     },
-    context,
-  );
+    plan: ({ writes }) => writes,
+    againAfter: ({ isUnanswered }) => (isUnanswered ? askAgainMilliseconds : null),
+    regularly: { keys: () => requests.lister.all().map(keyOf), everyMilliseconds: cleaningMilliseconds },
+  });
 }
 
 function decided(writes: readonly Write[]): Decided {
@@ -145,11 +142,7 @@ function requestOf(request: ObjectLike<CertificateSigningRequest>): string {
  */
 function expiryOf(request: ObjectLike<CertificateSigningRequest>): number | null {
   const pem = Buffer.from(request.status?.certificate ?? '', 'base64');
-  try {
-    return pem.length === 0 ? null : Date.parse(new X509Certificate(pem).validTo);
-  } catch {
-    return null;
-  }
+  return pem.length === 0 ? null : orNull(() => Date.parse(new X509Certificate(pem).validTo));
 }
 
 /**

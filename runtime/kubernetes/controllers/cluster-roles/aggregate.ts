@@ -7,9 +7,9 @@ import type { ObjectLike } from '../../api/objects/object-bytes.ts';
 import type { ClusterRole } from '../../api/schemas/generated/types/api-rbac-v1.ts';
 import { selects } from '../../apiserver/kinds/meta/selection.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
-import { runController } from '../../client/machinery/controller.ts';
+import { runWriter } from '../../client/machinery/controller.ts';
 import { keyOf, refIn, resources } from '../../client/object-ref.ts';
-import { perform, type Write } from '../../client/writes.ts';
+import type { Write } from '../../client/writes.ts';
 
 export interface ObservedRole {
   /** null if the role was deleted */
@@ -59,15 +59,11 @@ export function runAggregation(context: ControllerContext): void {
   // The old and the new labels of a changed role may match the selectors of different aggregated roles. So
   // every change leads to a check of all aggregated roles.
   const keysOf = (): readonly string[] => roles.lister.all().filter(isAggregated).map(keyOf);
-  runController(
-    {
-      name: 'cluster roles',
-      workers: 1,
-      sources: [{ informer: roles, keysOf }],
-      observe: (key): ObservedRole => ({ role: roles.lister.byKey(key), all: roles.lister.all() }),
-      plan: planAggregation,
-      act: (write: Write) => perform(client, write),
-    },
-    context,
-  );
+  runWriter(context, client, {
+    name: 'cluster roles',
+    workers: 1,
+    sources: [{ informer: roles, keysOf }],
+    observe: (key): ObservedRole => ({ role: roles.lister.byKey(key), all: roles.lister.all() }),
+    plan: planAggregation,
+  });
 }

@@ -5,20 +5,18 @@
 
 import { timeOf } from '../../../base/clock.ts';
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
-import { hasCondition } from '../../api/objects/object-state.ts';
+import { hasCondition, isDeleted } from '../../api/objects/object-state.ts';
 import type { CronJob, CronJobStatus, Job } from '../../api/schemas/generated/types/api-batch-v1.ts';
 import { isStopped } from '../../api/service-commands.ts';
 import { isFinished } from '../../apiserver/kinds/batch/job-conditions.ts';
 import { referenceTo } from '../../client/machinery/ownership.ts';
 import type { EventText } from '../../client/machinery/record-events.ts';
-import { isSameStatus } from '../../client/machinery/status.ts';
 import { refIn, resources } from '../../client/object-ref.ts';
-import type { Write } from '../../client/writes.ts';
+import { statusChange, statusUpdate, type Write } from '../../client/writes.ts';
 import { readSchedule } from './schedule.ts';
 
 export interface ObservedCronJob {
-  /** null if it was deleted */
-  readonly cronJob: ObjectLike<CronJob> | null;
+  readonly cronJob: ObjectLike<CronJob>;
   /** The jobs that the cron job owns. */
   readonly jobs: readonly ObjectLike<Job>[];
   readonly nowMilliseconds: number;
@@ -47,7 +45,7 @@ const scheduledAnnotation = 'batch.kubernetes.io/cronjob-scheduled-timestamp';
 
 export function planCronJob(observed: ObservedCronJob): readonly CronAction[] {
   const { cronJob, jobs } = observed;
-  if (cronJob === null || cronJob.metadata.deletionTimestamp !== undefined) return [];
+  if (isDeleted(cronJob)) return [];
   if (hasWrongRecord(observed)) return [continueFrom(observed.nowMilliseconds, cronJob)];
   const due = findDue(observed);
   const before = cronJob.status ?? {};
@@ -63,7 +61,6 @@ export function planCronJob(observed: ObservedCronJob): readonly CronAction[] {
     ...lastSuccess(jobs, before),
     ...(due.startMilliseconds === null ? {} : { lastScheduleTime: timeOf(due.startMilliseconds) }),
   };
-  const object = { ...cronJob, status };
   return [
     ...due.events.map((event) => ({ owner: cronJob, event })),
     ...finishedEvents(cronJob, before, jobs),
@@ -72,14 +69,7 @@ export function planCronJob(observed: ObservedCronJob): readonly CronAction[] {
     // Create the job first, and then record its time in the status. If a failure comes in between, the retry
     // uses the same job name, so the job is not created twice.
     ...(due.startMilliseconds === null ? [] : [createJob(cronJob, due.startMilliseconds)]),
-    ...(isSameStatus(status, before)
-      ? []
-      : [
-          {
-            owner: cronJob,
-            write: { kind: 'update', of: resources.cronJobs, object, subresource: 'status' } as const,
-          },
-        ]),
+    ...statusChange(resources.cronJobs, cronJob, status).map((write) => ({ owner: cronJob, write })),
     ...oldJobs(cronJob, jobs),
   ];
 }
@@ -87,8 +77,8 @@ export function planCronJob(observed: ObservedCronJob): readonly CronAction[] {
 /** Milliseconds until the next job is due; null for never. */
 export function nextStartInMilliseconds(observed: ObservedCronJob): number | null {
   const { cronJob, nowMilliseconds } = observed;
-  const { schedule = '', timeZone, suspend } = cronJob?.spec ?? {};
-  if (cronJob === null || suspend === true || isStopped(cronJob) || schedule === '') return null;
+  const { schedule = '', timeZone, suspend } = cronJob.spec ?? {};
+  if (suspend === true || isStopped(cronJob) || schedule === '') return null;
   if (doubtOf(observed) !== null) return doubtMilliseconds;
   const next = readSchedule(schedule, timeZone ?? null).nextAfter(nowMilliseconds);
   return next === null ? null : next - nowMilliseconds;
@@ -105,7 +95,7 @@ interface Due {
 function findDue(observed: ObservedCronJob): Due {
   const { cronJob, jobs, nowMilliseconds } = observed;
   const none = { startMilliseconds: null, replaces: false, events: [] };
-  const { metadata, spec, status } = cronJob as ObjectLike<CronJob>;
+  const { metadata, spec, status } = cronJob;
   const { schedule = '', timeZone, suspend, startingDeadlineSeconds, concurrencyPolicy } = spec ?? {};
   if (suspend === true || isStopped({ metadata }) || schedule === '') return none;
   const doubt = doubtOf(observed);
@@ -124,8 +114,7 @@ function findDue(observed: ObservedCronJob): Due {
   const events =
     countMissed(times.nextAfter, fromMilliseconds, startMilliseconds) > manyMissed ? [tooManyMissed] : [];
   const active = jobs.filter((job) => !isFinished(job.status ?? {}));
-  if (jobs.some((job) => job.metadata.name === jobNameOf(cronJob as ApiObject, startMilliseconds)))
-    return none;
+  if (jobs.some((job) => job.metadata.name === jobNameOf(cronJob, startMilliseconds))) return none;
   if (concurrencyPolicy === 'Forbid' && active.length > 0) return { ...none, events: [alreadyActive] };
   return { startMilliseconds, replaces: concurrencyPolicy === 'Replace' && active.length > 0, events };
 }
@@ -136,24 +125,24 @@ function findDue(observed: ObservedCronJob): Due {
  */
 function doubtOf({ cronJob, nowMilliseconds, isTimeAgreed = true }: ObservedCronJob): string | null {
   if (!isTimeAgreed) return 'No job starts until the members of the cluster have agreed on the time.';
-  const recorded = cronJob?.status?.lastScheduleTime || (cronJob?.metadata.creationTimestamp ?? '');
+  const recorded = cronJob.status?.lastScheduleTime || (cronJob.metadata.creationTimestamp ?? '');
   if (!(Date.parse(recorded) - nowMilliseconds > maxBehindMilliseconds)) return null;
   return `No job starts, because the time of the cluster is before ${recorded}, which this CronJob has recorded. Let the machines reach a time server. If their clocks are right, create the CronJob again.`;
 }
 
 /** Whether the last start has a date in the future. A time before the creation is itself wrong. */
 function hasWrongRecord({ cronJob, nowMilliseconds, isTimeAgreed = true }: ObservedCronJob): boolean {
-  const created = Date.parse(cronJob?.metadata.creationTimestamp ?? '');
-  const recorded = Date.parse(cronJob?.status?.lastScheduleTime ?? '');
+  const created = Date.parse(cronJob.metadata.creationTimestamp ?? '');
+  const recorded = Date.parse(cronJob.status?.lastScheduleTime ?? '');
   return isTimeAgreed && nowMilliseconds >= created && recorded - nowMilliseconds > correctionMilliseconds;
 }
 
 function continueFrom(nowMilliseconds: number, cronJob: ObjectLike<CronJob>): CronAction {
-  const object = { ...cronJob, status: { ...cronJob.status, lastScheduleTime: timeOf(nowMilliseconds) } };
+  const status = { ...cronJob.status, lastScheduleTime: timeOf(nowMilliseconds) };
   const message = `The last start was recorded at ${cronJob.status?.lastScheduleTime}, which is in the future. The schedule continues from now.`;
   return {
     owner: cronJob,
-    write: { kind: 'update', of: resources.cronJobs, object, subresource: 'status' },
+    write: statusUpdate(resources.cronJobs, cronJob, status),
     event: { type: 'Warning', reason: 'TimeCorrected', message },
   };
 }
@@ -247,9 +236,7 @@ function missingEvents(
 /** Deletes the oldest finished jobs that exceed the history limits for successful and failed jobs. */
 function oldJobs(cronJob: ObjectLike<CronJob>, jobs: readonly ObjectLike<Job>[]): readonly CronAction[] {
   const { successfulJobsHistoryLimit = 3, failedJobsHistoryLimit = 1 } = cronJob.spec ?? {};
-  const finished = jobs.filter(
-    (job) => isFinished(job.status ?? {}) && job.metadata.deletionTimestamp === undefined,
-  );
+  const finished = jobs.filter((job) => isFinished(job.status ?? {}) && !isDeleted(job));
   const surplus = (of: readonly ApiObject[], limit: number): readonly ApiObject[] =>
     of.toSorted((a, b) => (startOf(a) < startOf(b) ? -1 : 1)).slice(0, Math.max(0, of.length - limit));
   const removed = [

@@ -151,7 +151,7 @@ function explainAttachment(
   waitedMilliseconds: () => number,
 ): EventText | null {
   const subject = `for volume "${volume.metadata.name}"`;
-  const isLeaving = attachment.metadata.deletionTimestamp !== undefined;
+  const isLeaving = isDeleted(attachment);
   if (isAttached(attachment) && !isLeaving)
     return {
       type: 'Normal',

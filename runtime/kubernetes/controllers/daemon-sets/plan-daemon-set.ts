@@ -3,12 +3,13 @@
  * (pkg/controller/daemon) Pure.
  */
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import { isDeleted } from '../../api/objects/object-state.ts';
 import type { DaemonSet, DaemonSetStatus } from '../../api/schemas/generated/types/api-apps-v1.ts';
 import { claimOwned } from '../../client/machinery/ownership.ts';
-import { availableInMilliseconds, isReady } from '../../client/machinery/pod-state.ts';
-import { isSameStatus } from '../../client/machinery/status.ts';
+import { isReady } from '../../client/machinery/pod-state.ts';
 import { resources } from '../../client/object-ref.ts';
-import type { PodAction } from '../workloads/make-pods.ts';
+import { statusChange } from '../../client/writes.ts';
+import { type PodAction, podActions, writeActions } from '../workloads/make-pods.ts';
 import {
   findRevisions,
   hashOf,
@@ -18,11 +19,10 @@ import {
 } from '../workloads/revisions.ts';
 import { daemonPod, daemonSpec } from './daemon-pod.ts';
 import { fitOf } from './node-fit.ts';
-import { type DaemonFacts, isUpdated, planDaemonPods, podsByNode } from './plan-pods.ts';
+import { type DaemonFacts, isAvailable, isUpdated, planDaemonPods, podsByNode } from './plan-pods.ts';
 
 export interface ObservedDaemonSet {
-  /** null if it was deleted */
-  readonly set: ObjectLike<DaemonSet> | null;
+  readonly set: ObjectLike<DaemonSet>;
   /** The pods and revisions that the DaemonSet owns or may adopt. */
   readonly pods: readonly ApiObject[];
   readonly revisions: readonly ApiObject[];
@@ -37,15 +37,14 @@ const maxPodsAtOnce = 250;
 
 export function planDaemonSet(observed: ObservedDaemonSet): readonly PodAction[] {
   const { set, nodes, waitUntilMilliseconds, nowMilliseconds } = observed;
-  if (set === null || set.metadata.deletionTimestamp !== undefined) return [];
+  if (isDeleted(set)) return [];
   const pods = claimOwned(set, resources.pods, observed.pods);
   const owned = claimOwned(set, resources.controllerRevisions, observed.revisions);
   const revisions = findRevisions(set, owned.owned);
   const writes = [...pods.writes, ...owned.writes, ...planRevision(set, revisions)];
-  const claimed = writes.map((write) => ({ kind: 'write', owner: set, write }) as const);
   // The pods need the hash of the revision. If this plan only creates the revision, the pods wait for the
   // next plan.
-  if (revisions.current === null) return claimed;
+  if (revisions.current === null) return writeActions(set, writes);
   const { spec = { selector: {}, template: {} } } = set;
   const hash = hashOf(revisions.current);
   const daemon = daemonSpec(spec.template);
@@ -54,38 +53,21 @@ export function planDaemonSet(observed: ObservedDaemonSet): readonly PodAction[]
   const { create, remove } = planDaemonPods(facts);
   const created = create.slice(0, maxPodsAtOnce).map((name) => daemonPod(set, name, hash));
   const hashes = new Set(pods.owned.map(({ metadata }) => metadata.labels?.[revisionLabel] ?? ''));
+  const status = statusChange(resources.daemonSets, set, { ...set.status, ...statusOf(set, facts) });
   return [
-    ...claimed,
-    ...planStatus(set, facts),
-    ...planOldRevisions(set, revisions, hashes).map(
-      (write) => ({ kind: 'write', owner: set, write }) as const,
-    ),
-    ...(remove.length === 0
-      ? []
-      : [{ kind: 'delete pods', owner: set, pods: remove.slice(0, maxPodsAtOnce) } as const]),
-    ...(created.length === 0 ? [] : [{ kind: 'create pods', owner: set, pods: created } as const]),
+    ...writeActions(set, [...writes, ...status, ...planOldRevisions(set, revisions, hashes)]),
+    ...podActions('delete pods', set, remove.slice(0, maxPodsAtOnce)),
+    ...podActions('create pods', set, created),
   ];
 }
 
-function planStatus(set: ObjectLike<DaemonSet>, facts: DaemonFacts): readonly PodAction[] {
-  const status = { ...set.status, ...statusOf(set, facts) };
-  if (isSameStatus(status, set.status)) return [];
-  const object = { ...set, status };
-  const write = { kind: 'update', of: resources.daemonSets, object, subresource: 'status' } as const;
-  return [{ kind: 'write', owner: set, write }];
-}
-
-function statusOf(
-  set: ObjectLike<DaemonSet>,
-  { fits, pods, hash, spec, nowMilliseconds }: DaemonFacts,
-): DaemonSetStatus {
+function statusOf(set: ObjectLike<DaemonSet>, facts: DaemonFacts): DaemonSetStatus {
+  const { fits, pods, hash } = facts;
   const byNode = podsByNode(pods);
   const wanted = [...fits].filter(([, fit]) => fit === 'run').map(([name]) => name);
   const placed = wanted.flatMap((name) => byNode.get(name)?.slice(0, 1) ?? []);
   const others = [...fits].filter(([name, fit]) => fit !== 'run' && byNode.has(name));
-  const available = placed.filter(
-    (pod) => availableInMilliseconds(pod, spec.minReadySeconds ?? 0, nowMilliseconds) === 0,
-  ).length;
+  const available = placed.filter((pod) => isAvailable(facts, pod)).length;
   return {
     desiredNumberScheduled: wanted.length,
     currentNumberScheduled: placed.length,

@@ -65,13 +65,8 @@ function planPlacement(facts: DaemonFacts): PodChanges {
     if (fit === undefined) return onNode.filter((pod) => !pod.spec?.nodeName);
     if (fit === 'leave') return onNode;
     const ended = nowMilliseconds < (waitUntilMilliseconds.get(name) ?? 0) ? [] : onNode.filter(hasEnded);
-    return [
-      ...ended,
-      ...surplusOn(
-        facts,
-        onNode.filter((pod) => !hasEnded(pod)),
-      ),
-    ];
+    const running = onNode.filter((pod) => !hasEnded(pod));
+    return [...ended, ...surplusOn(facts, running)];
   });
   return { create, remove };
 }
@@ -137,7 +132,7 @@ function splitPods({ hash }: DaemonFacts, pods: readonly PodObject[]) {
   };
 }
 
-function isAvailable({ spec, nowMilliseconds }: DaemonFacts, pod: PodObject): boolean {
+export function isAvailable({ spec, nowMilliseconds }: DaemonFacts, pod: PodObject): boolean {
   return availableInMilliseconds(pod, spec.minReadySeconds ?? 0, nowMilliseconds) === 0;
 }
 

@@ -4,22 +4,21 @@
 
 import { backoff } from '../../../base/backoff.ts';
 import type { Clock } from '../../../base/clock.ts';
-import type { ApiObject, NodeObject, ObjectLike, PodObject } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, NodeObject, ObjectLike, PodObject, Typed } from '../../api/objects/object-bytes.ts';
 import type { DaemonSet } from '../../api/schemas/generated/types/api-apps-v1.ts';
-import { ApiError } from '../../api/status.ts';
 import { isSame } from '../../apiserver/kinds/meta/field-checks.ts';
+import { hasReason } from '../../client/answers.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
-import { runController } from '../../client/machinery/controller.ts';
 import type { Change } from '../../client/machinery/informer.ts';
-import { claimableBy, ownerKeys } from '../../client/machinery/lookups.ts';
-import { openOwnWrites } from '../../client/machinery/own-writes.ts';
-import { hasOrphans, isControlledBy } from '../../client/machinery/ownership.ts';
+import { claimableBy } from '../../client/machinery/lookups.ts';
+import { isControlledBy } from '../../client/machinery/ownership.ts';
 import { hasEnded, nextAvailableInMilliseconds } from '../../client/machinery/pod-state.ts';
-import { type EventText, eventRecorder } from '../../client/machinery/record-events.ts';
+import type { EventText } from '../../client/machinery/record-events.ts';
 import { keyOf, refIn, resources } from '../../client/object-ref.ts';
+import { statusUpdate } from '../../client/writes.ts';
 import { type PodAction, podMaker } from '../workloads/make-pods.ts';
+import { openWorkloads } from '../workloads/open-workloads.ts';
 import { isRevisionOf } from '../workloads/revisions.ts';
-import { askAgainMilliseconds, writerGateOf } from '../writers/writer-gate.ts';
 import { nodeOf } from './daemon-pod.ts';
 import { type ObservedDaemonSet, planDaemonSet } from './plan-daemon-set.ts';
 
@@ -27,56 +26,38 @@ const firstMilliseconds = 1_000;
 const maxMilliseconds = 900_000;
 
 export function runDaemonSets(context: ControllerContext): void {
-  const { clock, informers, log, signal } = context;
-  const client = context.clientOf('daemon-set-controller');
-  const sets = informers.of(resources.daemonSets);
+  const { clock, informers } = context;
+  const sets = openWorkloads(context, {
+    kind: 'DaemonSet',
+    resource: resources.daemonSets,
+    component: 'daemonset-controller',
+    account: 'daemon-set-controller',
+  });
   const pods = informers.of(resources.pods);
   const revisions = informers.of(resources.controllerRevisions);
   const nodes = informers.of(resources.nodes);
-  const writes = openOwnWrites({ client, informers, clock });
-  const record = eventRecorder({ client, component: 'daemonset-controller', clock, log });
-  const askAgain = (key: string): void => queue.addAfter(key, askAgainMilliseconds);
-  const maker = podMaker({ writes, record, signal, gate: writerGateOf(context), askAgain });
+  const makePods = podMaker(context, sets);
   const failed = openFailedPods(clock);
-  const keysOfOwned = ownerKeys('DaemonSet', sets.lister);
-  const observe = async (key: string): Promise<ObservedDaemonSet> => {
-    const known = sets.lister.byKey(key);
-    const none = {
-      pods: [],
-      revisions: [],
-      nodes: [],
-      waitUntilMilliseconds: new Map(),
-      nowMilliseconds: clock.wallNow(),
-    };
-    if (known === null) return { set: null, ...none };
-    const { uid = '' } = known.metadata;
+  const observe = async (known: Typed<DaemonSet>): Promise<ObservedDaemonSet> => {
+    const nowMilliseconds = clock.wallNow();
     const found = {
       pods: claimableBy(pods.lister, known),
       revisions: claimableBy(revisions.lister, known),
     };
-    // Before objects are adopted, ask the server whether the DaemonSet still exists. If it was deleted, the
-    // objects may have been orphaned on purpose.
-    const isAdopting = hasOrphans(known, [...found.pods, ...found.revisions]);
-    const set = isAdopting ? await client.get(refIn(resources.daemonSets, known.metadata)) : known;
-    return {
-      ...none,
-      ...found,
-      set,
-      nodes: nodes.lister.all(),
-      waitUntilMilliseconds: failed.waitUntilMilliseconds(uid),
-    };
+    const set = await sets.confirm(known, [...found.pods, ...found.revisions]);
+    const waitUntilMilliseconds = failed.waitUntilMilliseconds(known.metadata.uid ?? '');
+    return { ...found, set, nodes: nodes.lister.all(), waitUntilMilliseconds, nowMilliseconds };
   };
   const act = async (action: PodAction): Promise<void> => {
     const { kind, owner } = action;
     if (kind === 'delete pods') {
       failed.replaced(owner.metadata.uid ?? '', action.pods);
-      for (const pod of action.pods.filter(hasEnded)) record(owner, endedEvent(pod));
+      for (const pod of action.pods.filter(hasEnded)) sets.record(owner, endedEvent(pod));
     }
     try {
-      await maker.act(action);
+      await makePods(action);
     } catch (error) {
-      const isTaken = error instanceof ApiError && error.reason === 'AlreadyExists';
-      if (isTaken && kind === 'write' && action.write.kind === 'create')
+      if (hasReason(error, 'AlreadyExists') && kind === 'write' && action.write.kind === 'create')
         await countCollision(owner, action.write.object);
       throw error;
     }
@@ -86,43 +67,26 @@ export function runDaemonSets(context: ControllerContext): void {
    * hash in the name.
    */
   const countCollision = async (owner: ObjectLike<DaemonSet>, wanted: ApiObject): Promise<void> => {
-    const of = resources.controllerRevisions;
-    const existing = await client.get(refIn(of, wanted.metadata));
+    const existing = await sets.client.get(refIn(resources.controllerRevisions, wanted.metadata));
     const { template = {} } = owner.spec ?? {};
     if (isControlledBy(existing, owner) && isRevisionOf(existing, template)) return;
     const collisionCount = (owner.status?.collisionCount ?? 0) + 1;
-    const object = { ...owner, status: { ...owner.status, collisionCount } };
-    await writes.send(keyOf(owner), {
-      kind: 'update',
-      of: resources.daemonSets,
-      object,
-      subresource: 'status',
-    });
+    await sets.send(owner, statusUpdate(resources.daemonSets, owner, { ...owner.status, collisionCount }));
   };
-  const queue = runController<ObservedDaemonSet, PodAction>(
-    {
-      name: 'daemon sets',
-      sources: [
-        { informer: sets, keysOf: (set) => [keyOf(set)] },
-        { informer: pods, keysOf: keysOfOwned },
-        { informer: revisions, keysOf: keysOfOwned },
-      ],
-      reads: [nodes],
-      isCurrent: writes.areShown,
-      observe,
-      plan: planDaemonSet,
-      act,
-      againAfter,
-    },
-    context,
-  );
-  sets.listen(({ old, next }) => {
-    if (old === null || next !== null) return;
-    failed.forget(old.metadata.uid ?? '');
-    maker.forgetFailure(keyOf(old));
+  const queue = sets.run({
+    name: 'daemon sets',
+    owned: [pods, revisions],
+    reads: [nodes],
+    observe,
+    plan: planDaemonSet,
+    act,
+    againAfter,
+  });
+  sets.informer.listen(({ old, next }) => {
+    if (old !== null && next === null) failed.forget(old.metadata.uid ?? '');
   });
   nodes.listen((change) => {
-    if (isRelevant(change)) for (const set of sets.lister.all()) queue.add(keyOf(set));
+    if (isRelevant(change)) for (const set of sets.informer.lister.all()) queue.add(keyOf(set));
   });
 }
 
@@ -140,7 +104,6 @@ function isRelevant({ old, next }: Change): boolean {
  * such pod.
  */
 function againAfter({ set, pods, waitUntilMilliseconds, nowMilliseconds }: ObservedDaemonSet): number | null {
-  if (set === null) return null;
   const available = nextAvailableInMilliseconds(pods, set.spec?.minReadySeconds ?? 0, nowMilliseconds);
   const waits = pods
     .filter(hasEnded)
@@ -172,32 +135,26 @@ interface Failures {
   readonly untilMilliseconds: number;
 }
 
-interface FailedPods {
-  /**
-   * For each node on which pods of this DaemonSet failed recently: the earliest time at which a failed pod
-   * may be replaced.
-   */
-  readonly waitUntilMilliseconds: (uid: string) => ReadonlyMap<string, number>;
-  /** Counts the failures among these pods, which are being deleted. */
-  readonly replaced: (uid: string, pods: readonly ApiObject[]) => void;
-  readonly forget: (uid: string) => void;
-}
-
 /**
  * Delays the replacement of pods that fail again and again on the same node, for example because its disk is
  * full.
  */
-function openFailedPods(clock: Clock): FailedPods {
+function openFailedPods(clock: Clock) {
   const known = new Map<string, Map<string, Failures>>();
   return {
-    waitUntilMilliseconds: (uid) => {
+    /**
+     * For each node on which pods of this DaemonSet failed recently: the earliest time at which a failed pod
+     * may be replaced.
+     */
+    waitUntilMilliseconds: (uid: string): ReadonlyMap<string, number> => {
       const nodes = known.get(uid) ?? new Map<string, Failures>();
       const forgottenMilliseconds = clock.wallNow() - maxMilliseconds;
       for (const [name, { untilMilliseconds }] of nodes)
         if (untilMilliseconds < forgottenMilliseconds) nodes.delete(name);
       return new Map([...nodes].map(([name, { untilMilliseconds }]) => [name, untilMilliseconds]));
     },
-    replaced: (uid, pods) => {
+    /** Counts the failures among these pods, which are being deleted. */
+    replaced: (uid: string, pods: readonly ApiObject[]): void => {
       const nodes = known.get(uid) ?? new Map<string, Failures>();
       known.set(uid, nodes);
       for (const pod of pods.filter(hasEnded)) {
@@ -206,6 +163,6 @@ function openFailedPods(clock: Clock): FailedPods {
         nodes.set(nodeOf(pod), { count: count + 1, untilMilliseconds: clock.wallNow() + delay });
       }
     },
-    forget: (uid) => void known.delete(uid),
+    forget: (uid: string) => void known.delete(uid),
   };
 }

@@ -3,13 +3,13 @@
  * template grows while the others shrink. (pkg/controller/deployment) Pure.
  */
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import { isDeleted } from '../../api/objects/object-state.ts';
 import type { Deployment, ReplicaSet } from '../../api/schemas/generated/types/api-apps-v1.ts';
 import { isSame } from '../../apiserver/kinds/meta/field-checks.ts';
 import { claimOwned } from '../../client/machinery/ownership.ts';
 import type { EventText } from '../../client/machinery/record-events.ts';
-import { isSameStatus } from '../../client/machinery/status.ts';
 import { resources } from '../../client/object-ref.ts';
-import { removalOf, type Write } from '../../client/writes.ts';
+import { isSameStatus, removalOf, statusUpdate, type Write } from '../../client/writes.ts';
 import { deploymentStatus, isComplete } from './deployment-status.ts';
 import {
   type Limits,
@@ -31,8 +31,7 @@ import {
 } from './revisions.ts';
 
 export interface ObservedDeployment {
-  /** null if it was deleted */
-  readonly deployment: ApiObject | null;
+  readonly deployment: ApiObject;
   /** The ReplicaSets that the Deployment owns or may adopt. */
   readonly sets: readonly ApiObject[];
   /** Whether it counts as having the strategy Recreate, whatever its spec says (`../writers/`). */
@@ -54,17 +53,15 @@ export interface DeploymentAction {
 
 export function planDeployment(observed: ObservedDeployment): readonly DeploymentAction[] {
   const { deployment: object } = observed;
-  if (object === null) return [];
   const { owned, writes } = claimOwned(object, resources.replicaSets, observed.sets);
   const plan = planStep(observed, object, owned as unknown as readonly ReplicaSet[]);
   const { creationError, revisions, newest } = plan;
-  const resized =
-    object.metadata.deletionTimestamp !== undefined
-      ? []
-      : [
-          ...(newest === null ? [] : changeOf(plan, newest, true)),
-          ...revisions.old.flatMap((set) => changeOf(plan, set, false)),
-        ];
+  const resized = isDeleted(object)
+    ? []
+    : [
+        ...(newest === null ? [] : changeOf(plan, newest, true)),
+        ...revisions.old.flatMap((set) => changeOf(plan, set, false)),
+      ];
   const status = planStatus(plan, observed.nowMilliseconds);
   return [
     ...writes.map((write) => ({ kind: 'write', deployment: object, write }) as const),
@@ -99,7 +96,7 @@ function planStep(observed: ObservedDeployment, object: ApiObject, sets: readonl
     : stored;
   const limits = limitsOfDeployment(deployment);
   const revisions = findRevisions(deployment, sets);
-  const isStopped = object.metadata.deletionTimestamp !== undefined || deployment.spec?.paused === true;
+  const isStopped = isDeleted(object) || deployment.spec?.paused === true;
   const isRollout = !isStopped && !isResized(sets, limits.replicas);
   const created = (): ReplicaSet =>
     newReplicaSet(deployment, newestAnnotations(deployment, {}, revisions.old));
@@ -125,11 +122,10 @@ function planStatus(step: Step, nowMilliseconds: number): readonly DeploymentAct
     total: all.reduce((sum, set) => sum + sizeOf(set, sizes), 0),
   });
   const isDone = deployment.spec?.paused === true || (isRollout && isComplete(deployment, status));
-  const isDeleted = object.metadata.deletionTimestamp !== undefined;
   const revision = creationError === null && newest !== null ? revisionText(step, newest) : undefined;
   return [
     ...statusChange(object, status, revision),
-    ...(isDone && !isDeleted ? removals(object, revisions) : []),
+    ...(isDone && !isDeleted(object) ? removals(object, revisions) : []),
   ];
 }
 
@@ -236,8 +232,8 @@ function statusChange(
   const before = object.metadata.annotations ?? {};
   const annotations = revision === undefined ? before : { ...before, [annotationNames.revision]: revision };
   if (isSameStatus(status, object.status) && isSame(annotations, before)) return [];
-  const changed = { ...object, metadata: { ...object.metadata, annotations }, status };
-  const write: Write = { kind: 'update', of: resources.deployments, object: changed, subresource: 'status' };
+  const changed = { ...object, metadata: { ...object.metadata, annotations } };
+  const write = statusUpdate(resources.deployments, changed, status);
   return [{ kind: 'write', deployment: object, write }];
 }
 

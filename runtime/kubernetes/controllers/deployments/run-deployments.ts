@@ -2,18 +2,17 @@
  * The controller for the ReplicaSets of Deployments. `plan-deployment.ts` decides which to create and resize.
  */
 
-import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, ObjectLike, Typed } from '../../api/objects/object-bytes.ts';
 import type { Deployment } from '../../api/schemas/generated/types/api-apps-v1.ts';
 import { isStopped } from '../../api/service-commands.ts';
 import { ApiError } from '../../api/status.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
-import { runController } from '../../client/machinery/controller.ts';
 import { claimableBy, controlledBy, ownerKeys } from '../../client/machinery/lookups.ts';
-import { openOwnWrites } from '../../client/machinery/own-writes.ts';
-import { controllerOf, hasOrphans, isControlledBy } from '../../client/machinery/ownership.ts';
+import { controllerOf, isControlledBy } from '../../client/machinery/ownership.ts';
 import { hasEnded } from '../../client/machinery/pod-state.ts';
-import { eventRecorder } from '../../client/machinery/record-events.ts';
 import { keyOf, refIn, resources } from '../../client/object-ref.ts';
+import { statusUpdate } from '../../client/writes.ts';
+import { openWorkloads } from '../workloads/open-workloads.ts';
 import { isSameTemplate } from '../workloads/pod-template.ts';
 import { isSingleWriter } from '../writers/one-writer.ts';
 import { lateInMilliseconds } from './deployment-status.ts';
@@ -21,9 +20,13 @@ import { type DeploymentAction, type ObservedDeployment, planDeployment } from '
 import { hashLabel } from './revisions.ts';
 
 export function runDeployments(context: ControllerContext): void {
-  const { clock, informers, log } = context;
-  const client = context.clientOf('deployment-controller');
-  const deployments = informers.of(resources.deployments);
+  const { clock, informers } = context;
+  const deployments = openWorkloads(context, {
+    kind: 'Deployment',
+    resource: resources.deployments,
+    component: 'deployment-controller',
+  });
+  const { client, send, record, failures } = deployments;
   const sets = informers.of(resources.replicaSets);
   const pods = informers.of(resources.pods);
   const claims = informers.of(resources.persistentVolumeClaims);
@@ -32,11 +35,7 @@ export function runDeployments(context: ControllerContext): void {
     isStopped(deployment ?? {}) || isSingleWriter(deployment, (key) => claims.lister.byKey(key));
   const isRecreated = (deployment: ObjectLike<Deployment> | null): boolean =>
     deployment?.spec?.strategy?.type === 'Recreate' || writesAlone(deployment);
-  const writes = openOwnWrites({ client, informers, clock });
-  const record = eventRecorder({ client, component: 'deployment-controller', clock, log });
-  /** Why the ReplicaSet of a Deployment could not be created, by the Deployment's key. */
-  const creationErrors = new Map<string, string>();
-  const keysOfSet = ownerKeys('Deployment', deployments.lister);
+  const keysOfSet = ownerKeys('Deployment', deployments.informer.lister);
   /**
    * Returns the Deployment to check when a pod changes. Only a Deployment with the strategy Recreate is
    * returned, because that strategy waits until all old pods have ended.
@@ -46,20 +45,13 @@ export function runDeployments(context: ControllerContext): void {
     const set =
       owner?.kind === 'ReplicaSet' ? sets.lister.get(pod.metadata.namespace ?? '', owner.name ?? '') : null;
     const keys = set === null ? [] : keysOfSet(set);
-    return keys.filter((key) => isRecreated(deployments.lister.byKey(key)));
+    return keys.filter((key) => isRecreated(deployments.informer.lister.byKey(key)));
   };
-  const observe = async (key: string): Promise<ObservedDeployment> => {
-    const known = deployments.lister.byKey(key);
+  const observe = async (known: Typed<Deployment>): Promise<ObservedDeployment> => {
     const nowMilliseconds = clock.wallNow();
-    const creationError = creationErrors.get(key) ?? null;
-    if (known === null) {
-      creationErrors.delete(key);
-      return { deployment: null, sets: [], running: new Set(), creationError, nowMilliseconds };
-    }
+    const creationError = failures.get(keyOf(known))?.message ?? null;
     const candidates = claimableBy(sets.lister, known);
-    const deployment = hasOrphans(known, candidates)
-      ? await client.get(refIn(resources.deployments, known.metadata))
-      : known;
+    const deployment = await deployments.confirm(known, candidates);
     const living = isRecreated(known)
       ? candidates
           .flatMap(({ metadata }) => controlledBy(pods.lister, metadata))
@@ -78,12 +70,12 @@ export function runDeployments(context: ControllerContext): void {
   const createSet = async ({ deployment, write }: DeploymentAction): Promise<void> => {
     const key = keyOf(deployment);
     try {
-      await writes.send(key, write);
-      creationErrors.delete(key);
+      await send(deployment, write);
+      failures.delete(key);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       if (error.reason === 'AlreadyExists') await countCollision(deployment, write);
-      creationErrors.set(key, error.message);
+      failures.set(key, { reason: 'FailedCreate', message: error.message });
       const message = `Failed to create new replica set "${nameOf(write)}": ${error.message}`;
       record(deployment, { type: 'Warning', reason: 'ReplicaSetCreateError', message });
       throw error;
@@ -104,39 +96,26 @@ export function runDeployments(context: ControllerContext): void {
     const isOwn =
       isControlledBy(existing, deployment) && isSameTemplate(template, spec?.template ?? {}, hashLabel);
     if (isOwn) throw new ApiError('Conflict', 'the informer does not show the new ReplicaSet yet');
-    const object = {
-      ...deployment,
-      status: { ...status, collisionCount: (status?.collisionCount ?? 0) + 1 },
-    };
-    const of = resources.deployments;
-    await writes.send(keyOf(deployment), { kind: 'update', of, object, subresource: 'status' });
+    const collisionCount = (status?.collisionCount ?? 0) + 1;
+    await send(deployment, statusUpdate(resources.deployments, deployment, { ...status, collisionCount }));
     throw new ApiError('Conflict', 'the name of the new ReplicaSet is taken, and another one is tried');
   };
-  runController<ObservedDeployment, DeploymentAction>(
-    {
-      name: 'deployments',
-      workers: 5,
-      sources: [
-        { informer: deployments, keysOf: (deployment) => [keyOf(deployment)] },
-        { informer: sets, keysOf: keysOfSet },
-        { informer: pods, keysOf: keysOfPod },
-      ],
-      reads: [claims],
-      isCurrent: writes.areShown,
-      observe,
-      plan: planDeployment,
-      act: async (action) => {
-        if (action.kind === 'create set') await createSet(action);
-        else await writes.send(keyOf(action.deployment), action.write);
-        if (action.event !== undefined) record(action.deployment, action.event);
-      },
-      againAfter: ({ deployment, nowMilliseconds }) =>
-        deployment === null
-          ? null
-          : lateInMilliseconds(deployment as unknown as Deployment, nowMilliseconds) || null,
+  deployments.run({
+    name: 'deployments',
+    workers: 5,
+    owned: [sets],
+    sources: [{ informer: pods, keysOf: keysOfPod }],
+    reads: [claims],
+    observe,
+    plan: planDeployment,
+    act: async (action) => {
+      if (action.kind === 'create set') await createSet(action);
+      else await send(action.deployment, action.write);
+      if (action.event !== undefined) record(action.deployment, action.event);
     },
-    context,
-  );
+    againAfter: ({ deployment, nowMilliseconds }) =>
+      lateInMilliseconds(deployment as unknown as Deployment, nowMilliseconds) || null,
+  });
 }
 
 function nameOf(write: DeploymentAction['write']): string {

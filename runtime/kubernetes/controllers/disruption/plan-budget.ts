@@ -4,15 +4,15 @@
 
 import { timeOf } from '../../../base/clock.ts';
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import { isDeleted } from '../../api/objects/object-state.ts';
 import type {
   PodDisruptionBudget,
   PodDisruptionBudgetSpec,
   PodDisruptionBudgetStatus,
 } from '../../api/schemas/generated/types/api-policy-v1.ts';
-import { hasEnded, isReady } from '../../client/machinery/pod-state.ts';
-import { isSameStatus } from '../../client/machinery/status.ts';
+import { isActive, isReady } from '../../client/machinery/pod-state.ts';
 import { resources } from '../../client/object-ref.ts';
-import type { Write } from '../../client/writes.ts';
+import { statusChange, type Write } from '../../client/writes.ts';
 import { type Amount, amountOf } from '../workloads/amounts.ts';
 
 export interface ObservedBudget {
@@ -30,11 +30,8 @@ export const evictionMilliseconds = 120_000;
 
 export function planBudget(observed: ObservedBudget): readonly Write[] {
   const { budget } = observed;
-  if (budget === null || budget.metadata.deletionTimestamp !== undefined) return [];
-  const status = statusOf({ ...observed, budget });
-  if (isSameStatus(status, budget.status)) return [];
-  const object = { ...budget, status };
-  return [{ kind: 'update', of: resources.podDisruptionBudgets, object, subresource: 'status' }];
+  if (budget === null || isDeleted(budget)) return [];
+  return statusChange(resources.podDisruptionBudgets, budget, statusOf({ ...observed, budget }));
 }
 
 function statusOf(observed: ObservedBudget & { readonly budget: ApiObject }): PodDisruptionBudgetStatus {
@@ -42,11 +39,7 @@ function statusOf(observed: ObservedBudget & { readonly budget: ApiObject }): Po
   const { metadata, spec, status } = budget;
   const disruptedPods = evictedOf(status?.disruptedPods, pods, nowMilliseconds);
   const healthy = pods.filter(
-    (pod) =>
-      !hasEnded(pod) &&
-      isReady(pod) &&
-      pod.metadata.deletionTimestamp === undefined &&
-      disruptedPods[pod.metadata.name ?? ''] === undefined,
+    (pod) => isActive(pod) && isReady(pod) && disruptedPods[pod.metadata.name ?? ''] === undefined,
   ).length;
   const needed = neededOf(spec ?? {}, pods.length, scale);
   const allowed = typeof needed === 'string' ? 0 : Math.max(0, healthy - needed.healthy);
@@ -103,11 +96,7 @@ function evictedOf(
   const existing = new Map(pods.map((pod) => [pod.metadata.name ?? '', pod]));
   const kept = Object.entries(before ?? {}).filter(([name, time]) => {
     const pod = existing.get(name);
-    return (
-      pod !== undefined &&
-      pod.metadata.deletionTimestamp === undefined &&
-      Date.parse(time) + evictionMilliseconds > nowMilliseconds
-    );
+    return pod !== undefined && !isDeleted(pod) && Date.parse(time) + evictionMilliseconds > nowMilliseconds;
   });
   return Object.fromEntries(kept);
 }

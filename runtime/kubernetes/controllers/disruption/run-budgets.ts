@@ -6,12 +6,11 @@ import { selects } from '../../apiserver/kinds/meta/selection.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { type DiscoveredResource, discoverResources } from '../../client/discover.ts';
-import { runController } from '../../client/machinery/controller.ts';
+import { runWriter } from '../../client/machinery/controller.ts';
 import type { Informer } from '../../client/machinery/informer.ts';
 import { controlledBy, selectorLookup, withLabels } from '../../client/machinery/lookups.ts';
 import { controllerOf } from '../../client/machinery/ownership.ts';
 import { keyOf, resources } from '../../client/object-ref.ts';
-import { perform, type Write } from '../../client/writes.ts';
 import { evictionMilliseconds, type ObservedBudget, planBudget } from './plan-budget.ts';
 
 /** Owners of other kinds are not watched, so their scale is read again after this time. */
@@ -52,37 +51,33 @@ export function runBudgets(context: ControllerContext): void {
       : withOwned(owner)
           .flatMap(({ metadata }) => controlledBy(pods.lister, metadata))
           .flatMap(keysOfPod);
-  runController<ObservedBudget, Write>(
-    {
-      name: 'disruption budgets',
-      sources: [
-        { informer: budgets, keysOf: (budget) => [keyOf(budget)] },
-        { informer: pods, keysOf: keysOfPod },
-        ...Object.values(scalable).map((informer) => ({ informer, keysOf: keysOfOwner })),
-      ],
-      observe: async (key) => {
-        const budget = budgets.lister.byKey(key);
-        const nowMilliseconds = clock.wallNow();
-        if (budget === null) return { budget, pods: [], scale: 0, nowMilliseconds };
-        const found = withLabels(
-          pods.lister,
-          budget.metadata.namespace ?? '',
-          budget.spec?.selector?.matchLabels ?? {},
-        ).filter((pod) => selected(budget, pod));
-        return { budget, pods: found, scale: needsScale(budget) ? await scaleOf(found) : 0, nowMilliseconds };
-      },
-      plan: planBudget,
-      act: (write) => perform(client, write),
-      againAfter: ({ budget, pods: found }) => {
-        const kinds = found.flatMap((pod) => controllerOf(pod)?.kind ?? []);
-        if (budget !== null && needsScale(budget) && kinds.some((kind) => !Object.hasOwn(scalable, kind)))
-          return unwatchedMilliseconds;
-        const { disruptedPods } = budget?.status ?? {};
-        return Object.keys(disruptedPods ?? {}).length === 0 ? null : evictionMilliseconds;
-      },
+  runWriter<ObservedBudget>(context, client, {
+    name: 'disruption budgets',
+    sources: [
+      budgets,
+      { informer: pods, keysOf: keysOfPod },
+      ...Object.values(scalable).map((informer) => ({ informer, keysOf: keysOfOwner })),
+    ],
+    observe: async (key) => {
+      const budget = budgets.lister.byKey(key);
+      const nowMilliseconds = clock.wallNow();
+      if (budget === null) return { budget, pods: [], scale: 0, nowMilliseconds };
+      const found = withLabels(
+        pods.lister,
+        budget.metadata.namespace ?? '',
+        budget.spec?.selector?.matchLabels ?? {},
+      ).filter((pod) => selected(budget, pod));
+      return { budget, pods: found, scale: needsScale(budget) ? await scaleOf(found) : 0, nowMilliseconds };
     },
-    context,
-  );
+    plan: planBudget,
+    againAfter: ({ budget, pods: found }) => {
+      const kinds = found.flatMap((pod) => controllerOf(pod)?.kind ?? []);
+      if (budget !== null && needsScale(budget) && kinds.some((kind) => !Object.hasOwn(scalable, kind)))
+        return unwatchedMilliseconds;
+      const { disruptedPods } = budget?.status ?? {};
+      return Object.keys(disruptedPods ?? {}).length === 0 ? null : evictionMilliseconds;
+    },
+  });
 }
 
 /** A budget with a plain number in `minAvailable` does not depend on the owners of its pods. */

@@ -5,6 +5,7 @@
  */
 import { isIPv6 } from 'node:net';
 import type { ApiObject, ObjectLike, PodObject } from '../../api/objects/object-bytes.ts';
+import { isDeleted } from '../../api/objects/object-state.ts';
 import type {
   Container,
   ObjectReference,
@@ -84,7 +85,7 @@ function endpointOf(service: ApiObject, object: PodObject, address: string): Pod
     nodeName: spec?.nodeName || null,
     hostname: hasName ? (spec?.hostname as string) : null,
     isServing: isReady(object),
-    isTerminating: object.metadata.deletionTimestamp !== undefined,
+    isTerminating: isDeleted(object),
   };
 }
 

@@ -6,23 +6,16 @@
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import type { Service } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
-import { runController } from '../../client/machinery/controller.ts';
 import { selectorLookup, withLabels } from '../../client/machinery/lookups.ts';
 import type { Lister } from '../../client/machinery/object-index.ts';
-import { openOwnWrites } from '../../client/machinery/own-writes.ts';
+import { runTrackedWriter } from '../../client/machinery/own-writes.ts';
 import { keyOf, resources, splitKey } from '../../client/object-ref.ts';
-import type { Write } from '../../client/writes.ts';
-import { mirrorManager, type ObservedMirror, planMirror } from './mirror-endpoints.ts';
-import { isOwnEndpoints, type ObservedEndpoints, planEndpoints } from './plan-endpoints.ts';
-import { type ObservedSlices, planSlices, sliceManager } from './plan-slices.ts';
+import { mirrorManager, planMirror } from './mirror-endpoints.ts';
+import { isOwnEndpoints, planEndpoints } from './plan-endpoints.ts';
+import { planSlices, sliceManager } from './plan-slices.ts';
 import { hasSelector } from './pod-endpoints.ts';
 import { serviceLabel, serviceOfSlice } from './write-slices.ts';
 import { processorsByZone, wantsZoneHints, zoneLabel } from './zone-hints.ts';
-
-interface Keyed {
-  readonly key: string;
-  readonly write: Write;
-}
 
 export function runEndpoints(context: ControllerContext): void {
   runSlices(context);
@@ -31,96 +24,69 @@ export function runEndpoints(context: ControllerContext): void {
 }
 
 function runSlices(context: ControllerContext): void {
-  const { clock, informers } = context;
+  const { informers } = context;
   const { services, podsOf, sources } = sourcesOf(context);
   const slices = informers.of(resources.endpointSlices);
   const nodes = informers.of(resources.nodes);
-  const writes = openOwnWrites({ client: context.clientOf('endpointslice-controller'), informers, clock });
-  runController<ObservedSlices & { readonly key: string }, Keyed>(
-    {
-      name: 'endpoint slices',
-      workers: 5,
-      sources: [
-        ...sources,
-        { informer: slices, keysOf: slicesOf(sliceManager) },
-        { informer: nodes, keysOf: () => services.lister.all().filter(wantsZoneHints).map(keyOf) },
-      ],
-      isCurrent: writes.areShown,
-      observe: (key) => {
-        const service = services.lister.byKey(key);
-        const isHinted = service !== null && wantsZoneHints(service);
-        return {
-          key,
-          service,
-          processors: processorsByZone(isHinted ? nodes.lister.all() : []),
-          pods: podsOf(key),
-          slices: slicesOfService(slices.lister, key),
-          zones: zonesOf(nodes.lister.all()),
-        };
-      },
-      plan: ({ key, ...observed }) => planSlices(observed).map((write) => ({ key, write })),
-      act: async ({ key, write }) => void (await writes.send(key, write)),
+  runTrackedWriter(context, context.clientOf('endpointslice-controller'), {
+    name: 'endpoint slices',
+    workers: 5,
+    sources: [
+      ...sources,
+      { informer: slices, keysOf: slicesOf(sliceManager) },
+      { informer: nodes, keysOf: () => services.lister.all().filter(wantsZoneHints).map(keyOf) },
+    ],
+    observe: (key) => {
+      const service = services.lister.byKey(key);
+      const isHinted = service !== null && wantsZoneHints(service);
+      return {
+        service,
+        processors: processorsByZone(isHinted ? nodes.lister.all() : []),
+        pods: podsOf(key),
+        slices: slicesOfService(slices.lister, key),
+        zones: zonesOf(nodes.lister.all()),
+      };
     },
-    context,
-  );
+    plan: planSlices,
+  });
 }
 
 function runOldEndpoints(context: ControllerContext): void {
-  const { clock, informers } = context;
+  const { informers } = context;
   const { services, podsOf, sources } = sourcesOf(context);
   const endpoints = informers.of(resources.endpoints);
-  const writes = openOwnWrites({ client: context.clientOf('endpoint-controller'), informers, clock });
   // A user may create Endpoints before the matching Service. Do not queue such Endpoints until the Service
   // exists, because this controller would otherwise delete them.
   const keysOfEndpoints = (object: ApiObject): readonly string[] =>
     isOwnEndpoints(object) || services.lister.byKey(keyOf(object)) !== null ? [keyOf(object)] : [];
-  runController<ObservedEndpoints & { readonly key: string }, Keyed>(
-    {
-      name: 'endpoints',
-      workers: 5,
-      sources: [...sources, { informer: endpoints, keysOf: keysOfEndpoints }],
-      isCurrent: writes.areShown,
-      observe: (key) => ({
-        key,
-        service: services.lister.byKey(key),
-        pods: podsOf(key),
-        endpoints: endpoints.lister.byKey(key),
-      }),
-      plan: ({ key, ...observed }) => planEndpoints(observed).map((write) => ({ key, write })),
-      act: async ({ key, write }) => void (await writes.send(key, write)),
-    },
-    context,
-  );
+  runTrackedWriter(context, context.clientOf('endpoint-controller'), {
+    name: 'endpoints',
+    workers: 5,
+    sources: [...sources, { informer: endpoints, keysOf: keysOfEndpoints }],
+    observe: (key) => ({
+      service: services.lister.byKey(key),
+      pods: podsOf(key),
+      endpoints: endpoints.lister.byKey(key),
+    }),
+    plan: planEndpoints,
+  });
 }
 
 function runMirror(context: ControllerContext): void {
-  const { clock, informers } = context;
-  const client = context.clientOf('endpointslicemirroring-controller');
+  const { informers } = context;
   const services = informers.of(resources.services);
   const endpoints = informers.of(resources.endpoints);
   const slices = informers.of(resources.endpointSlices);
-  const writes = openOwnWrites({ client, informers, clock });
-  const keysOf = (object: ApiObject): readonly string[] => [keyOf(object)];
-  runController<ObservedMirror & { readonly key: string }, Keyed>(
-    {
-      name: 'endpoint slice mirroring',
-      sources: [
-        { informer: services, keysOf },
-        { informer: endpoints, keysOf },
-        { informer: slices, keysOf: slicesOf(mirrorManager) },
-      ],
-      isCurrent: writes.areShown,
-      observe: (key) => ({
-        key,
-        service: services.lister.byKey(key),
-        endpoints: endpoints.lister.byKey(key),
-        slices: slicesOfService(slices.lister, key),
-      }),
-      plan: ({ key, ...observed }) => planMirror(observed).map((write) => ({ key, write })),
-      act: async ({ key, write }) => void (await writes.send(key, write)),
-    },
-    context,
-  );
+  runTrackedWriter(context, context.clientOf('endpointslicemirroring-controller'), {
+    name: 'endpoint slice mirroring',
+    sources: [services, endpoints, { informer: slices, keysOf: slicesOf(mirrorManager) }],
+    observe: (key) => ({
+      service: services.lister.byKey(key),
+      endpoints: endpoints.lister.byKey(key),
+      slices: slicesOfService(slices.lister, key),
+    }),
+    plan: planMirror,
+  });
 }
 
 /** Returns a function that gives the key of a slice's Service, if `manager` made the slice. */
@@ -149,10 +115,7 @@ function sourcesOf({ informers }: ControllerContext) {
     if (service === null || !hasSelector(service)) return [];
     return withLabels(pods.lister, splitKey(key).namespace, service.spec?.selector ?? {});
   };
-  const sources = [
-    { informer: services, keysOf: (service: ApiObject) => [keyOf(service)] },
-    { informer: pods, keysOf: keysOfPod },
-  ];
+  const sources = [services, { informer: pods, keysOf: keysOfPod }];
   return { services, podsOf, sources };
 }
 

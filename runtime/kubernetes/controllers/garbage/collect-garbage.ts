@@ -45,20 +45,15 @@ const maxKnownOwners = 500;
 export function runGarbageCollection(context: ControllerContext): void {
   const client = context.clientOf('generic-garbage-collector');
   const graph = ownerGraph();
-  const { clock, random, log, signal } = context;
-  // The monitors need a function that uses the queue, and the queue's work needs the monitors. So `queue` is
-  // set later.
-  let queue: WorkQueue | null = null;
-  const monitors = openMonitors({ client, clock, random, log, signal }, (of, { old, next }) => {
+  const monitors = openMonitors({ ...context, client }, (of, { old, next }) => {
     const uids = next === null ? graph.remove(old?.metadata.uid ?? '') : graph.put({ of, object: next });
-    for (const uid of uids) queue?.add(uid);
+    for (const uid of uids) queue.add(uid);
   });
   const look = looker(client, graph, monitors);
-  const added = runController<Observed, ReturnType<typeof planCollection>[number]>(
+  const queue: WorkQueue = runController<Observed, ReturnType<typeof planCollection>[number]>(
     {
       name: 'garbage',
       workers: 20,
-      sources: [],
       observe: async (uid) => {
         // The graph has all dependents of an object only after all informers have synced.
         await monitors.synced();
@@ -67,13 +62,12 @@ export function runGarbageCollection(context: ControllerContext): void {
       plan: ({ item }) => (item === null ? [] : planCollection(item)),
       act: async (action) => {
         if (action.kind !== 'look') await perform(client, action);
-        else for (const uid of action.uids) added.add(uid);
+        else for (const uid of action.uids) queue.add(uid);
       },
       againAfter: ({ hasUnseenOwner }) => (hasUnseenOwner ? unseenOwnerMilliseconds : null),
     },
     context,
   );
-  queue = added;
   void keepDiscovering(context, monitors);
 }
 
@@ -87,7 +81,11 @@ async function keepDiscovering({ clock, log, signal }: ControllerContext, monito
 const nothing: Observed = { item: null, hasUnseenOwner: false };
 
 function looker(client: ApiClient, graph: OwnerGraph, monitors: Monitors) {
-  const absent = absentOwners();
+  /**
+   * The owners that do not exist, so that the server is not asked for the same owner again for each of its
+   * dependents. UIDs are never reused, so an entry never becomes wrong.
+   */
+  const absent = new Set<string>();
   return async (uid: string): Promise<Observed> => {
     const node = graph.node(uid);
     if (node === null || !needsCheck(node, graph.node)) return nothing;
@@ -124,37 +122,17 @@ function looker(client: ApiClient, graph: OwnerGraph, monitors: Monitors) {
       throw new ApiError('NotFound', `no matches for kind "${kind}" in version "${apiVersion}"`);
     if (of.namespaced && namespace === '') return { state: 'impossible', isUnseen: false };
     const ref = refIn(of, { namespace: of.namespaced ? namespace : '', name });
-    if (absent.has(ref, uid)) return { state: 'gone', isUnseen: false };
+    if (absent.has(keyOf(ref, uid))) return { state: 'gone', isUnseen: false };
     const owner = await client.find(ref);
     if (owner !== null && owner.metadata.uid === uid) return { state: stateOf(owner), isUnseen: true };
-    absent.add(ref, uid);
+    const [oldest = ''] = absent.add(keyOf(ref, uid));
+    if (absent.size > maxKnownOwners) absent.delete(oldest);
     return { state: 'gone', isUnseen: false };
   }
 }
 
 function stateOf(owner: ApiObject): 'there' | 'waiting' {
   return waitsFor(owner, foreground) ? 'waiting' : 'there';
-}
-
-interface AbsentOwners {
-  readonly has: (ref: ObjectRef, uid: string) => boolean;
-  readonly add: (ref: ObjectRef, uid: string) => void;
-}
-
-/**
- * Remembers owners that do not exist, so that the server is not asked for the same owner again for each of
- * its dependents. UIDs are never reused, so an entry never becomes wrong.
- */
-function absentOwners(): AbsentOwners {
-  const known = new Set<string>();
-  return {
-    has: (ref, uid) => known.has(keyOf(ref, uid)),
-    add: (ref, uid) => {
-      known.add(keyOf(ref, uid));
-      const [oldest] = known;
-      if (known.size > maxKnownOwners) known.delete(oldest as string);
-    },
-  };
 }
 
 /**

@@ -12,19 +12,7 @@ import {
   openInformer,
 } from '../../client/machinery/informer.ts';
 
-export interface Monitors {
-  /** Finds the resource that an owner reference names; null if there is no such kind. */
-  readonly resourceOf: (apiVersion: string, kind: string) => DiscoveredResource | null;
-  /** Resolves when every informer has synced or has taken too long. */
-  readonly synced: () => Promise<void>;
-  /** Whether all informers have synced. */
-  readonly isComplete: () => boolean;
-  /**
-   * Reads which resources the server has, and opens or closes informers accordingly.
-   * @throws ApiError
-   */
-  readonly discover: () => Promise<void>;
-}
+export type Monitors = ReturnType<typeof openMonitors>;
 
 interface Monitor {
   readonly of: DiscoveredResource;
@@ -46,7 +34,7 @@ const ignored: ReadonlySet<string> = new Set(['/events', 'events.k8s.io/events']
 export function openMonitors(
   options: Omit<InformerOptions, 'of'>,
   onChange: (of: DiscoveredResource, change: Change) => void,
-): Monitors {
+) {
   const monitors = new Map<string, Monitor>();
   let known: readonly DiscoveredResource[] = [];
   const open = (of: DiscoveredResource): Monitor => {
@@ -60,7 +48,8 @@ export function openMonitors(
     return { of, informer, stop, settled };
   };
   return {
-    resourceOf: (apiVersion, kind) => {
+    /** Finds the resource that an owner reference names; null if there is no such kind. */
+    resourceOf: (apiVersion: string, kind: string): DiscoveredResource | null => {
       const slash = apiVersion.indexOf('/');
       const group = slash < 0 ? '' : apiVersion.slice(0, slash);
       const version = apiVersion.slice(slash + 1);
@@ -69,20 +58,25 @@ export function openMonitors(
       );
       return found.find((one) => one.version === version) ?? null;
     },
+    /** Whether all informers have synced. */
     isComplete: () => [...monitors.values()].every(({ informer }) => informer.hasSynced()),
-    // Informers may be added during the wait, so wait for them, too.
+    /** Resolves when every informer has synced or has taken too long, including those added meanwhile. */
     synced: async () => {
       for (let count = -1; count !== monitors.size;) {
         count = monitors.size;
         await Promise.all([...monitors.values()].map(({ settled }) => settled));
       }
     },
+    /** Reads which resources the server has, and opens or closes informers. Rejects with `ApiError`. */
     discover: async () => {
       const { resources, stale } = await discoverResources(options.client);
       // If an extension API server does not answer, keep the resources that the last discovery found for its
       // groups.
       const silent = known.filter(({ group, version }) => stale.includes(`${group}/${version}`));
-      known = [...resources.filter((one) => !silent.some((other) => isSame(one, other))), ...silent];
+      known = [
+        ...resources.filter((one) => !silent.some((other) => nameOf(one) === nameOf(other))),
+        ...silent,
+      ];
       const wanted = new Map(known.filter(isFollowed).map((of) => [nameOf(of), of]));
       for (const [name, of] of wanted) if (!monitors.has(name)) monitors.set(name, open(of));
       for (const [name, { of, informer, stop }] of monitors) {
@@ -98,10 +92,6 @@ export function openMonitors(
 function isFollowed({ group, resource, verbs, isPreferred }: DiscoveredResource): boolean {
   const follows = ['delete', 'list', 'watch'].every((verb) => verbs.includes(verb));
   return isPreferred && follows && !ignored.has(`${group}/${resource}`);
-}
-
-function isSame(one: DiscoveredResource, other: DiscoveredResource): boolean {
-  return nameOf(one) === nameOf(other);
 }
 
 function nameOf({ group, version, resource }: DiscoveredResource): string {

@@ -16,14 +16,7 @@ export interface GraphNode {
   readonly object: ApiObject;
 }
 
-export interface OwnerGraph {
-  readonly node: (uid: string) => GraphNode | null;
-  /** The objects whose owner references have this UID. */
-  readonly dependents: (uid: string) => readonly GraphNode[];
-  /** @returns the UIDs of the objects that must be checked */
-  readonly put: (node: GraphNode) => readonly string[];
-  readonly remove: (uid: string) => readonly string[];
-}
+export type OwnerGraph = ReturnType<typeof ownerGraph>;
 
 export const foreground = 'foregroundDeletion';
 export const orphan = 'orphan';
@@ -54,7 +47,7 @@ export function isMeant(reference: OwnerReference, owner: GraphNode, dependent: 
   );
 }
 
-export function ownerGraph(): OwnerGraph {
+export function ownerGraph() {
   const nodes = new Map<string, GraphNode>();
   const dependents = new Map<string, Set<string>>();
   const node = (uid: string): GraphNode | null => nodes.get(uid) ?? null;
@@ -73,8 +66,10 @@ export function ownerGraph(): OwnerGraph {
     });
   return {
     node,
+    /** The objects whose owner references have this UID. */
     dependents: dependentsOf,
-    put: (next) => {
+    /** @returns the UIDs of the objects that must be checked */
+    put: (next: GraphNode): readonly string[] => {
       const uid = next.object.metadata.uid ?? '';
       const before = node(uid);
       nodes.set(uid, next);
@@ -91,7 +86,7 @@ export function ownerGraph(): OwnerGraph {
         ...mistaken.map(({ object }) => object.metadata.uid ?? ''),
       ];
     },
-    remove: (uid) => {
+    remove: (uid: string): readonly string[] => {
       const before = node(uid);
       nodes.delete(uid);
       const owners = before === null ? [] : uidsOf(before.object);
@@ -105,7 +100,7 @@ export function ownerGraph(): OwnerGraph {
  * Whether the object must be checked, judging only by the graph. This function does not ask the server
  * whether the object's owners exist.
  */
-export function needsCheck({ object }: GraphNode, node: OwnerGraph['node']): boolean {
+export function needsCheck({ object }: GraphNode, node: (uid: string) => GraphNode | null): boolean {
   if (isDeleted(object)) return waitsFor(object, orphan) || waitsFor(object, foreground);
   return ownersOf(object).some((reference) => {
     const owner = node(reference.uid ?? '');

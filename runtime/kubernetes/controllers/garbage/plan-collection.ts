@@ -4,6 +4,7 @@
  * If its dependents are to be orphaned, their references to the object are removed.
  * (pkg/controller/garbagecollector) Pure.
  */
+
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { isDeleted } from '../../api/objects/object-state.ts';
 import type { OwnerReference } from '../../api/schemas/generated/types/meta-v1.ts';

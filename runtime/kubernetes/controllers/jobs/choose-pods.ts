@@ -4,23 +4,18 @@
 
 import { backoff } from '../../../base/backoff.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { isDeleted } from '../../api/objects/object-state.ts';
 import type { JobSpec } from '../../api/schemas/generated/types/api-batch-v1.ts';
 import { hasEnded } from '../../client/machinery/pod-state.ts';
 import { surplusPods } from '../replica-sets/rank-pods.ts';
 import { roomForPods } from '../workloads/pending-limit.ts';
-import type { PodCounts } from './count-pods.ts';
+import type { JobDecision } from './decide-job.ts';
 import { endedAtMilliseconds, failuresBefore, hasFailed, hasSucceeded, indexOf, jobPod } from './job-pod.ts';
 
-export interface ChoiceFacts {
+export interface ChoiceFacts extends JobDecision {
   readonly job: ApiObject;
-  readonly spec: Partial<JobSpec>;
-  readonly counts: PodCounts;
-  readonly pods: readonly ApiObject[];
-  /** The pods that have not ended, and are not being deleted. */
-  readonly active: readonly ApiObject[];
   /** Whether the job has failed or succeeded, and only waits for its last pods. */
   readonly isEnding: boolean;
-  readonly nowMilliseconds: number;
 }
 
 export interface PodChoice {
@@ -49,7 +44,7 @@ export function choosePods(facts: ChoiceFacts): PodChoice {
       remove: surplusPods({ pods: active, related: active, count: surplus, nowMilliseconds }),
       waitMilliseconds: null,
     };
-  const leaving = pods.filter((pod) => pod.metadata.deletionTimestamp !== undefined && !hasEnded(pod));
+  const leaving = pods.filter((pod) => isDeleted(pod) && !hasEnded(pod));
   const blocked = podReplacementPolicy === 'Failed' ? leaving : [];
   const missing = Math.min(Math.max(0, wanted - active.length - blocked.length), roomForPods(job, active));
   if (missing === 0) return { create: [], remove: [], waitMilliseconds: null };

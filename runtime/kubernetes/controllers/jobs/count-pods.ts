@@ -5,6 +5,7 @@
  * (pkg/controller/job/job_controller.go, trackJobStatusAndRemoveFinalizers) Pure.
  */
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { isDeleted } from '../../api/objects/object-state.ts';
 import type { JobSpec, JobStatus } from '../../api/schemas/generated/types/api-batch-v1.ts';
 import { hasEnded } from '../../client/machinery/pod-state.ts';
 import { decideFailure } from './failure-rules.ts';
@@ -54,7 +55,7 @@ export function countPods(spec: Partial<JobSpec>, before: JobStatus, pods: reado
       // For an indexed job, the status lists the completed indexes, so adding an index twice does no harm.
       if (index !== null && index < (spec.completions ?? 0)) newlyCompleted.push(index);
       if (!isIndexed) uncounted.succeeded.push(uid);
-    } else if (isDropped && !hasEnded(pod) && pod.metadata.deletionTimestamp !== undefined) {
+    } else if (isDropped && !hasEnded(pod) && isDeleted(pod)) {
       // The job itself has deleted the pod, so this does not count as a failure.
     } else if (hasFailed(pod, spec)) {
       const { action } = decideFailure(pod, spec);

@@ -38,19 +38,16 @@ export function decideJob(job: JobDecision): JobVerdict | null {
   return findFailure(job) ?? findSuccess(job);
 }
 
-function findFailure({
-  spec,
-  status,
-  counts,
-  pods,
-  active,
-  nowMilliseconds,
-}: JobDecision): JobVerdict | null {
-  const failed = (reason: string, message: string): JobVerdict => ({
-    type: 'FailureTarget',
-    reason,
-    message,
-  });
+function failed(reason: string, message: string): JobVerdict {
+  return { type: 'FailureTarget', reason, message };
+}
+
+function met(reason: string, message: string): JobVerdict {
+  return { type: 'SuccessCriteriaMet', reason, message };
+}
+
+function findFailure(job: JobDecision): JobVerdict | null {
+  const { spec, status, counts, pods, active, nowMilliseconds } = job;
   for (const pod of pods.filter((one) => isTracked(one) && hasFailed(one, spec))) {
     const { action, message } = decideFailure(pod, spec);
     if (action === 'FailJob') return failed('PodFailurePolicy', message);
@@ -89,11 +86,6 @@ function hasTooManyRestarts(spec: Partial<JobSpec>, active: readonly PodObject[]
 }
 
 function findSuccess({ spec, counts, active }: JobDecision): JobVerdict | null {
-  const met = (reason: string, message: string): JobVerdict => ({
-    type: 'SuccessCriteriaMet',
-    reason,
-    message,
-  });
   for (const [index, { succeededIndexes, succeededCount }] of (spec.successPolicy?.rules ?? []).entries()) {
     const wanted = IndexSet.read(succeededIndexes);
     const done =

@@ -1,17 +1,18 @@
 /** Deletes finished jobs after their time to live. (pkg/controller/ttlafterfinished) */
-import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import type { ObjectLike } from '../../api/objects/object-bytes.ts';
+import { isDeleted } from '../../api/objects/object-state.ts';
 import type { Job } from '../../api/schemas/generated/types/api-batch-v1.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
-import { runController } from '../../client/machinery/controller.ts';
-import { keyOf, refIn, resources } from '../../client/object-ref.ts';
-import { perform, type Write } from '../../client/writes.ts';
+import { runWriter } from '../../client/machinery/controller.ts';
+import { refIn, resources } from '../../client/object-ref.ts';
+import type { Write } from '../../client/writes.ts';
 
 /**
  * Milliseconds until the job is deleted, at least 0; null if it is not finished, is being deleted or has no
  * time to live.
  */
 export function removalDueIn(job: ObjectLike<Job> | null, nowMilliseconds: number): number | null {
-  if (job === null || job.metadata.deletionTimestamp !== undefined) return null;
+  if (job === null || isDeleted(job)) return null;
   const { ttlSecondsAfterFinished: seconds } = job.spec ?? {};
   const conditions = job.status?.conditions ?? [];
   const end = conditions.find(
@@ -39,15 +40,11 @@ export function runFinishedJobs(context: ControllerContext): void {
   const { clock, informers } = context;
   const client = context.clientOf('ttl-after-finished-controller');
   const jobs = informers.of(resources.jobs);
-  runController<ApiObject | null, Write>(
-    {
-      name: 'finished jobs',
-      sources: [{ informer: jobs, keysOf: (job) => [keyOf(job)] }],
-      observe: (key) => jobs.lister.byKey(key),
-      plan: (job) => planJobRemoval(job, clock.wallNow()),
-      act: (write) => perform(client, write),
-      againAfter: (job) => removalDueIn(job, clock.wallNow()) || null,
-    },
-    context,
-  );
+  runWriter(context, client, {
+    name: 'finished jobs',
+    sources: [jobs],
+    observe: (key) => jobs.lister.byKey(key),
+    plan: (job) => planJobRemoval(job, clock.wallNow()),
+    againAfter: (job) => removalDueIn(job, clock.wallNow()) || null,
+  });
 }

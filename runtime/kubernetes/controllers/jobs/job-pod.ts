@@ -1,5 +1,6 @@
 /** Describes the pods of a job: how they are made, and how they ended. (pkg/controller/job) Pure. */
 import type { ApiObject, ObjectLike, PodObject } from '../../api/objects/object-bytes.ts';
+import { isDeleted } from '../../api/objects/object-state.ts';
 import type { Job, JobSpec } from '../../api/schemas/generated/types/api-batch-v1.ts';
 import type { Container, PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { notReadySinceMilliseconds } from '../../client/machinery/pod-state.ts';
@@ -38,7 +39,7 @@ export function hasSucceeded(pod: PodObject): boolean {
 export function hasFailed(pod: PodObject, { podReplacementPolicy }: Partial<JobSpec>): boolean {
   if (pod.status?.phase === 'Failed') return true;
   if (podReplacementPolicy === 'Failed') return false;
-  return pod.metadata.deletionTimestamp !== undefined && !hasSucceeded(pod);
+  return isDeleted(pod) && !hasSucceeded(pod);
 }
 
 /**

@@ -5,6 +5,7 @@
 
 import { timeOf } from '../../../base/clock.ts';
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import { isDeleted } from '../../api/objects/object-state.ts';
 import type {
   Job,
   JobCondition,
@@ -15,18 +16,17 @@ import { isFinished } from '../../apiserver/kinds/batch/job-conditions.ts';
 import { claimOwned } from '../../client/machinery/ownership.ts';
 import { hasEnded, isActive, isReady } from '../../client/machinery/pod-state.ts';
 import type { EventText } from '../../client/machinery/record-events.ts';
-import { isSameStatus } from '../../client/machinery/status.ts';
 import { refIn, resources } from '../../client/object-ref.ts';
-import type { Write } from '../../client/writes.ts';
-import type { PodAction } from '../workloads/make-pods.ts';
+import { statusChange, type Write } from '../../client/writes.ts';
+import { type PodAction, podActions, writeActions } from '../workloads/make-pods.ts';
+import { maxPodsAtOnce } from '../workloads/pending-limit.ts';
 import { choosePods } from './choose-pods.ts';
-import { countPods, type PodCounts } from './count-pods.ts';
-import { decideJob, type JobVerdict } from './decide-job.ts';
+import { countPods } from './count-pods.ts';
+import { decideJob, type JobDecision, type JobVerdict } from './decide-job.ts';
 import { trackingFinalizer } from './job-pod.ts';
 
 export interface ObservedJob {
-  /** null if it was deleted */
-  readonly job: ObjectLike<Job> | null;
+  readonly job: ObjectLike<Job>;
   /** The pods that the job owns or may adopt. */
   readonly pods: readonly ApiObject[];
   readonly nowMilliseconds: number;
@@ -35,13 +35,10 @@ export interface ObservedJob {
 export type JobAction =
   PodAction | { readonly kind: 'event'; readonly owner: ApiObject; readonly event: EventText };
 
-/** At most this many pods are created or deleted before the controller observes the state again. */
-const maxPodsAtOnce = 500;
 /** The name of this controller. A job with a different name in `managedBy` belongs to another controller. */
 const ownName = 'kubernetes.io/job-controller';
 
 export function planJob({ job, pods, nowMilliseconds }: ObservedJob): readonly JobAction[] {
-  if (job === null) return [];
   const spec: Partial<JobSpec> = job.spec ?? {};
   const before = job.status ?? {};
   if ((spec.managedBy ?? ownName) !== ownName || isFinished(before)) return [];
@@ -49,29 +46,15 @@ export function planJob({ job, pods, nowMilliseconds }: ObservedJob): readonly J
   const active = owned.filter(isActive);
   const status = withStart(before, spec, nowMilliseconds);
   const counts = countPods(spec, status, owned);
-  const verdict = decideJob({ spec, status, counts, pods: owned, active, nowMilliseconds });
-  const next = nextStatus({ spec, status, counts, verdict, pods: owned, active, nowMilliseconds });
-  const isDeleted = job.metadata.deletionTimestamp !== undefined;
-  const changes = choosePods({
-    job,
-    spec,
-    counts,
-    pods: owned,
-    active,
-    isEnding: verdict !== null,
-    nowMilliseconds,
-  });
-  const write = (one: Write): JobAction => ({ kind: 'write', owner: job, write: one });
+  const facts = { spec, status, counts, pods: owned, active, nowMilliseconds };
+  const verdict = decideJob(facts);
+  const next = nextStatus(facts, verdict);
+  const { create, remove } = choosePods({ ...facts, job, isEnding: verdict !== null });
+  const counting = [...statusChange(resources.jobs, job, next), ...counts.counted.map(releaseOf)];
   return [
-    ...writes.map(write),
-    ...(isSameStatus(next, before) ? [] : [write(statusOf(job, next))]),
-    ...counts.counted.map((pod) => write(releaseOf(pod))),
-    ...(changes.remove.length === 0
-      ? []
-      : [{ kind: 'delete pods', owner: job, pods: changes.remove.slice(0, maxPodsAtOnce) } as const]),
-    ...(changes.create.length === 0 || isDeleted
-      ? []
-      : [{ kind: 'create pods', owner: job, pods: changes.create.slice(0, maxPodsAtOnce) } as const]),
+    ...writeActions(job, [...writes, ...counting]),
+    ...podActions('delete pods', job, remove.slice(0, maxPodsAtOnce)),
+    ...podActions('create pods', job, isDeleted(job) ? [] : create.slice(0, maxPodsAtOnce)),
     ...eventsOf(before, next).map((event) => ({ kind: 'event', owner: job, event }) as const),
   ];
 }
@@ -83,20 +66,9 @@ function withStart(status: JobStatus, { suspend }: Partial<JobSpec>, nowMillisec
   return { ...status, startTime: timeOf(nowMilliseconds) };
 }
 
-interface NextStatus {
-  readonly spec: Partial<JobSpec>;
-  readonly status: JobStatus;
-  readonly counts: PodCounts;
-  readonly verdict: JobVerdict | null;
-  readonly pods: readonly ApiObject[];
-  readonly active: readonly ApiObject[];
-  readonly nowMilliseconds: number;
-}
-
-function nextStatus({ spec, status, counts, verdict, pods, active, nowMilliseconds }: NextStatus): JobStatus {
-  const terminating = pods.filter(
-    (pod) => pod.metadata.deletionTimestamp !== undefined && !hasEnded(pod),
-  ).length;
+function nextStatus(facts: JobDecision, verdict: JobVerdict | null): JobStatus {
+  const { spec, status, counts, pods, active, nowMilliseconds } = facts;
+  const terminating = pods.filter((pod) => isDeleted(pod) && !hasEnded(pod)).length;
   const hasStopped = active.length + terminating === 0 && counts.isSettled;
   const final = verdict !== null && hasStopped ? finalOf(verdict) : null;
   const time = timeOf(nowMilliseconds);
@@ -154,10 +126,6 @@ function conditionOf({ conditions }: JobStatus, wanted: string): JobCondition | 
   return (conditions ?? []).find(({ type }) => type === wanted);
 }
 
-function statusOf(job: ApiObject, status: JobStatus): Write {
-  return { kind: 'update', of: resources.jobs, object: { ...job, status }, subresource: 'status' };
-}
-
 /**
  * Removes the pod's finalizer, so that the pod can be deleted. From now on, the job's status accounts for the
  * pod.
@@ -181,21 +149,13 @@ function eventsOf(before: JobStatus, next: JobStatus): readonly EventText[] {
 
 /** Milliseconds until the job must be checked again even without a change; null for never. */
 export function nextCheckInMilliseconds({ job, pods, nowMilliseconds }: ObservedJob): number | null {
-  if (job === null) return null;
   const spec: Partial<JobSpec> = job.spec ?? {};
   const status = job.status ?? {};
   if (isFinished(status) || spec.suspend === true) return null;
   const active = pods.filter(isActive);
   const counts = countPods(spec, status, pods);
-  const { waitMilliseconds } = choosePods({
-    job,
-    spec,
-    counts,
-    pods,
-    active,
-    isEnding: false,
-    nowMilliseconds,
-  });
+  const facts = { spec, status, counts, pods, active, nowMilliseconds };
+  const { waitMilliseconds } = choosePods({ ...facts, job, isEnding: false });
   const seconds = spec.activeDeadlineSeconds ?? null;
   const deadlineMilliseconds =
     Date.parse(status.startTime ?? '') + Number(seconds ?? 0) * 1000 - nowMilliseconds;

@@ -7,6 +7,7 @@
 import { backoff } from '../../../base/backoff.ts';
 import { type Clock, microTimeOf, pause, realClock, timeOf } from '../../../base/clock.ts';
 import type { Log } from '../../../base/logging/log.ts';
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { groups, type UserInfo } from '../../api/user.ts';
 import type { ApiServer } from '../../apiserver/http/api-server.ts';
 import { type ApiClient, apiClient } from '../../client/api-client.ts';
@@ -41,13 +42,7 @@ const startEveryMilliseconds = 1_000;
 /** A ready Node stays ready for this long while its restarted agent looks for its containers. */
 const resumeMilliseconds = 40_000;
 
-export interface OwnNode {
-  /** Reports without waiting for the next turn. */
-  readonly reportNow: () => void;
-  readonly stop: () => Promise<void>;
-}
-
-export function startNodeAgentApi(options: NodeAgentOptions): OwnNode {
+export function startNodeAgentApi(options: NodeAgentOptions) {
   const stopping = new AbortController();
   let round = new AbortController();
   const done = keepReporting(options, stopping.signal, () => {
@@ -55,6 +50,7 @@ export function startNodeAgentApi(options: NodeAgentOptions): OwnNode {
     return round.signal;
   });
   return {
+    /** Reports without waiting for the next turn. */
     reportNow: () => round.abort(),
     stop: async () => {
       stopping.abort();
@@ -143,11 +139,7 @@ async function report(
   if (withLease) await renewLease(client, before ?? (await client.get(ref)), microTimeOf(nowMilliseconds));
 }
 
-async function renewLease(
-  client: ApiClient,
-  node: Awaited<ReturnType<ApiClient['get']>>,
-  now: string,
-): Promise<void> {
+async function renewLease(client: ApiClient, node: ApiObject, now: string): Promise<void> {
   const name = node.metadata.name as string;
   const lease = await client.find({ ...resources.leases, namespace: leaseNamespace, name });
   const next = nodeLease(node, lease, now);

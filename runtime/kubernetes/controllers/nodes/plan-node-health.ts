@@ -3,6 +3,7 @@
  * the cluster. Taints nodes according to their conditions. (pkg/controller/nodelifecycle) Pure.
  */
 import type { NodeObject } from '../../api/objects/object-bytes.ts';
+import { isDeleted } from '../../api/objects/object-state.ts';
 import type { NodeCondition, Taint } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { refIn, resources } from '../../client/object-ref.ts';
 import { removalOf, type Write } from '../../client/writes.ts';
@@ -41,7 +42,7 @@ const graceMilliseconds = 180_000;
 
 export function planNodeHealth(observed: ObservedHealth): readonly Write[] {
   const { node, member } = observed;
-  if (node === null || node.metadata.deletionTimestamp !== undefined) return [];
+  if (node === null || isDeleted(node)) return [];
   const owner = node.metadata.annotations?.[memberAnnotation] ?? '';
   const isRemoved = owner !== '' && (member === 'none' || (member !== 'unknown' && member.id !== owner));
   if (isRemoved) return [removalOf(resources.nodes, node)];

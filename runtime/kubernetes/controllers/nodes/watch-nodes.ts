@@ -71,7 +71,7 @@ export function runNodeHealth(context: ControllerContext, members: () => readonl
   runController(
     {
       name: 'nodes',
-      sources: [{ informer: nodes, keysOf: (object) => [keyOf(object)] }],
+      sources: [nodes],
       reads: [leases],
       observe: (name): ObservedHealth => {
         const node = nodes.lister.byKey(name);

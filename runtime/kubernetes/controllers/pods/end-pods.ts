@@ -5,9 +5,8 @@
 
 import { timeOf } from '../../../base/clock.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
-import { runController } from '../../client/machinery/controller.ts';
+import { runWriter } from '../../client/machinery/controller.ts';
 import { resources } from '../../client/object-ref.ts';
-import { perform, type Write } from '../../client/writes.ts';
 import { type ObservedPods, planPodEnd } from './plan-pod-end.ts';
 
 const everyMilliseconds = 20_000;
@@ -36,17 +35,12 @@ export function runPodEnds(context: ControllerContext): void {
       now: timeOf(clock.wallNow()),
     };
   };
-  runController(
-    {
-      name: 'pod ends',
-      workers: 1,
-      sources: [],
-      reads: [pods, nodes],
-      observe,
-      plan: planPodEnd,
-      act: (write: Write) => perform(client, write),
-      regularly: { keys: () => ['all'], everyMilliseconds },
-    },
-    context,
-  );
+  runWriter(context, client, {
+    name: 'pod ends',
+    workers: 1,
+    reads: [pods, nodes],
+    observe,
+    plan: planPodEnd,
+    regularly: { keys: () => ['all'], everyMilliseconds },
+  });
 }

@@ -4,8 +4,9 @@
  * `maxFinishedPods`. (pkg/controller/podgc) Pure.
  */
 import type { ApiObject, NodeObject, PodObject } from '../../api/objects/object-bytes.ts';
-import { hasCondition } from '../../api/objects/object-state.ts';
+import { hasCondition, isDeleted } from '../../api/objects/object-state.ts';
 import type { PodCondition } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { podStatusPatch } from '../../client/machinery/patch-condition.ts';
 import { hasEnded } from '../../client/machinery/pod-state.ts';
 import { refIn, resources } from '../../client/object-ref.ts';
 import type { Write } from '../../client/writes.ts';
@@ -31,9 +32,8 @@ export function planPodEnd({ pods, nodes, gone, now }: ObservedPods): readonly W
   const tooMany = new Set(ended.slice(0, Math.max(0, ended.length - maxFinishedPods)));
   return pods.flatMap((pod) => {
     const node = pod.spec?.nodeName ?? '';
-    const isDeleted = pod.metadata.deletionTimestamp !== undefined;
     if (gone.has(node)) return removal(pod, orphaned(pod, now));
-    if (isDeleted && (node === '' || unserved.has(node)))
+    if (isDeleted(pod) && (node === '' || unserved.has(node)))
       return removal(pod, hasEnded(pod) ? null : { phase: 'Failed' });
     return tooMany.has(pod) ? removal(pod, null) : [];
   });
@@ -43,11 +43,7 @@ export function planPodEnd({ pods, nodes, gone, now }: ObservedPods): readonly W
 function removal(pod: PodObject, status: object | null): readonly Write[] {
   const ref = refIn(resources.pods, pod.metadata);
   const { uid = '' } = pod.metadata;
-  const body = { metadata: { uid }, status };
-  const told: readonly Write[] =
-    status === null
-      ? []
-      : [{ kind: 'patch', ref: { ...ref, subresource: 'status' }, patch: { kind: 'strategic', body } }];
+  const told = status === null ? [] : [podStatusPatch(pod, status)];
   return [...told, { kind: 'remove', ref, options: { uid, graceSeconds: 0 } }];
 }
 

@@ -6,11 +6,10 @@ import { moreThan } from '../../apiserver/kinds/quota/amounts.ts';
 import { countsFor, isOnlyCounted, resourcesOfQuota, usageOf } from '../../apiserver/kinds/quota/usage.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { discoverResources } from '../../client/discover.ts';
-import { runController } from '../../client/machinery/controller.ts';
+import { runWriter } from '../../client/machinery/controller.ts';
 import type { Informer } from '../../client/machinery/informer.ts';
 import type { WorkQueue } from '../../client/machinery/work-queue.ts';
 import { keyOf, resources, splitKey } from '../../client/object-ref.ts';
-import { perform, type Write } from '../../client/writes.ts';
 import { limitsOf, type ObservedQuota, planQuota } from './plan-quota.ts';
 
 /** Wait this long after a change, because objects often change together. */
@@ -56,32 +55,27 @@ export function runQuotas(context: ControllerContext): void {
     informer.listen(({ old, next }) => changed(of, old, next));
     return informer;
   };
-  const queue: WorkQueue = runController(
-    {
-      name: 'quotas',
-      sources: [],
-      reads: [quotas],
-      observe: async (queued): Promise<ObservedQuota> => {
-        const key = queued.replace(onlyRaising, '');
-        const quota = quotas.lister.byKey(key);
-        const { namespace } = splitKey(key);
-        const wanted = quota === null ? [] : resourcesOfQuota(Object.keys(limitsOf(quota)));
-        const counted = await Promise.all(
-          wanted.map(async (of) => ({
-            of,
-            objects: (await follow(of))?.lister.inNamespace(namespace) ?? [],
-          })),
-        );
-        // Use the quota object that was read before counting. If admission has changed the usage meanwhile,
-        // the write then fails with a conflict, and the count is repeated.
-        return { quota, counted, mayLower: key === queued, nowMilliseconds: clock.wallNow() };
-      },
-      plan: planQuota,
-      act: (write: Write) => perform(client, write),
-      regularly: { keys: () => quotas.lister.all().map(keyOf), everyMilliseconds },
+  const queue: WorkQueue = runWriter(context, client, {
+    name: 'quotas',
+    reads: [quotas],
+    observe: async (queued): Promise<ObservedQuota> => {
+      const key = queued.replace(onlyRaising, '');
+      const quota = quotas.lister.byKey(key);
+      const { namespace } = splitKey(key);
+      const wanted = quota === null ? [] : resourcesOfQuota(Object.keys(limitsOf(quota)));
+      const counted = await Promise.all(
+        wanted.map(async (of) => ({
+          of,
+          objects: (await follow(of))?.lister.inNamespace(namespace) ?? [],
+        })),
+      );
+      // Use the quota object that was read before counting. If admission has changed the usage meanwhile,
+      // the write then fails with a conflict, and the count is repeated.
+      return { quota, counted, mayLower: key === queued, nowMilliseconds: clock.wallNow() };
     },
-    context,
-  );
+    plan: planQuota,
+    regularly: { keys: () => quotas.lister.all().map(keyOf), everyMilliseconds },
+  });
   // Ignore updates that change only the status. The API server adds a request's usage to the status before it
   // stores the object, and a count in between would remove that usage.
   quotas.listen(({ old, next }) => {

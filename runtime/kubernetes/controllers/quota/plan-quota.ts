@@ -10,7 +10,7 @@ import type { GroupResource } from '../../api/status.ts';
 import { moreThan, sumQuantities } from '../../apiserver/kinds/quota/amounts.ts';
 import { countsFor, usageOf } from '../../apiserver/kinds/quota/usage.ts';
 import { resources } from '../../client/object-ref.ts';
-import type { Write } from '../../client/writes.ts';
+import { statusUpdate, type Write } from '../../client/writes.ts';
 
 export interface Counted {
   readonly of: GroupResource;
@@ -49,9 +49,7 @@ export function planQuota({ quota, counted, mayLower, nowMilliseconds }: Observe
   );
   const status = { hard, used };
   if (isDeepStrictEqual(status, { hard: quota.status?.hard ?? {}, used: before })) return [];
-  return [
-    { kind: 'update', of: resources.resourceQuotas, object: { ...quota, status }, subresource: 'status' },
-  ];
+  return [statusUpdate(resources.resourceQuotas, quota, status)];
 }
 
 export function limitsOf(quota: ObjectLike<ResourceQuota>): Quantities {

@@ -1,6 +1,6 @@
 import t from 'tap';
 import type { ApiObject, ObjectMetadata } from '../../api/objects/object-bytes.ts';
-import type { PodFailure } from '../workloads/make-pods.ts';
+import type { PodFailure } from '../workloads/open-workloads.ts';
 import { planReplicaSet } from './plan-replica-set.ts';
 
 const nowMilliseconds = Date.UTC(2026, 0, 2);

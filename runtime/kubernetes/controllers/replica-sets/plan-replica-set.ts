@@ -13,17 +13,16 @@ import type {
 } from '../../api/schemas/generated/types/api-apps-v1.ts';
 import { claimOwned, isControlledBy, matcherOf } from '../../client/machinery/ownership.ts';
 import { availableInMilliseconds, hasEnded, isActive, isReady } from '../../client/machinery/pod-state.ts';
-import { isSameStatus } from '../../client/machinery/status.ts';
 import { resources } from '../../client/object-ref.ts';
-import type { Write } from '../../client/writes.ts';
-import { type PodAction, type PodFailure, podOf } from '../workloads/make-pods.ts';
+import { statusChange } from '../../client/writes.ts';
+import { type PodAction, podOf, writeActions } from '../workloads/make-pods.ts';
+import type { PodFailure } from '../workloads/open-workloads.ts';
 import { maxPodsAtOnce, roomForPods } from '../workloads/pending-limit.ts';
 import { waitReason } from '../writers/plan-turns.ts';
 import { surplusPods } from './rank-pods.ts';
 
 export interface ObservedReplicaSet {
-  /** null if it was deleted */
-  readonly set: ObjectLike<ReplicaSet> | null;
+  readonly set: ObjectLike<ReplicaSet>;
   /** The pods that the ReplicaSet owns or may adopt. */
   readonly pods: readonly PodObject[];
   /** The active pods of all ReplicaSets of the same Deployment. */
@@ -39,18 +38,11 @@ export function isReplacedFirst(pod: PodObject): boolean {
   return Boolean(pod.metadata.annotations?.[replaceFirstAnnotation]);
 }
 
-export function planReplicaSet({
-  set,
-  pods,
-  related,
-  failure,
-  nowMilliseconds,
-}: ObservedReplicaSet): readonly PodAction[] {
-  if (set === null) return [];
+export function planReplicaSet(observed: ObservedReplicaSet): readonly PodAction[] {
+  const { set, pods, related, failure, nowMilliseconds } = observed;
   const { owned, writes } = claimOwned(set, resources.pods, pods.filter(isActive));
 
-  const { spec } = set;
-  const { replicas = 1 } = spec ?? {};
+  const { replicas = 1 } = set.spec ?? {};
   const surge = replicas > 0 && owned.some(isReplacedFirst) ? 1 : 0;
   const missing = isDeleted(set) ? 0 : replicas + surge - owned.length;
   const status = {
@@ -59,11 +51,9 @@ export function planReplicaSet({
       terminatingReplicas: pods.filter((pod) => isTerminating(pod) && isControlledBy(pod, set)).length,
     }),
   };
-  const isKept = isSameStatus(status, set.status);
-  const object = { ...set, status };
+  const of = set.kind === 'ReplicationController' ? resources.replicationControllers : resources.replicaSets;
   return [
-    ...writes.map((write) => ({ kind: 'write', owner: set, write }) as const),
-    ...(isKept ? [] : [statusWrite(set, object)]),
+    ...writeActions(set, [...writes, ...statusChange(of, set, status)]),
     ...(missing === 0 && failure !== null ? [{ kind: 'forget failure', owner: set } as const] : []),
     ...changeOf(set, missing > 0 ? Math.min(missing, roomForPods(set, owned)) : missing, () =>
       surplusPods({ pods: owned, related, nowMilliseconds, count: -missing }),
@@ -73,13 +63,6 @@ export function planReplicaSet({
 
 function isTerminating(pod: PodObject): boolean {
   return isDeleted(pod) && !hasEnded(pod);
-}
-
-function statusWrite(owner: ApiObject, object: ApiObject): PodAction {
-  const of =
-    owner.kind === 'ReplicationController' ? resources.replicationControllers : resources.replicaSets;
-  const write: Write = { kind: 'update', of, object, subresource: 'status' };
-  return { kind: 'write', owner, write };
 }
 
 function changeOf(

@@ -5,9 +5,9 @@
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import type { ConfigMap } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
-import { runController } from '../../client/machinery/controller.ts';
+import { runWriter } from '../../client/machinery/controller.ts';
 import { keyOf, resources } from '../../client/object-ref.ts';
-import { perform, type Write } from '../../client/writes.ts';
+import type { Write } from '../../client/writes.ts';
 import { isActive } from '../namespaces/namespace-keys.ts';
 
 export interface ObservedRootCa {
@@ -48,28 +48,18 @@ export function runRootCa(context: ControllerContext, certificate: () => string)
   const client = context.clientOf('root-ca-cert-publisher');
   const namespaces = context.informers.of(resources.namespaces);
   const configMaps = context.informers.of(resources.configMaps, { fieldSelector: `metadata.name=${name}` });
-  runController(
-    {
-      name: 'root CA',
-      sources: [
-        { informer: namespaces, keysOf: (namespace) => [keyOf(namespace)] },
-        {
-          informer: configMaps,
-          keysOf: ({ metadata }) => [metadata.namespace ?? ''],
-        },
-      ],
-      observe: (key): ObservedRootCa => ({
-        namespace: namespaces.lister.byKey(key),
-        configMap: configMaps.lister.get(key, name),
-        certificate: certificate(),
-      }),
-      plan: planRootCa,
-      act: (write: Write) => perform(client, write),
-      regularly: {
-        keys: () => namespaces.lister.all().map(keyOf),
-        everyMilliseconds: lookAgainMilliseconds,
-      },
+  runWriter(context, client, {
+    name: 'root CA',
+    sources: [namespaces, { informer: configMaps, keysOf: ({ metadata }) => [metadata.namespace ?? ''] }],
+    observe: (key): ObservedRootCa => ({
+      namespace: namespaces.lister.byKey(key),
+      configMap: configMaps.lister.get(key, name),
+      certificate: certificate(),
+    }),
+    plan: planRootCa,
+    regularly: {
+      keys: () => namespaces.lister.all().map(keyOf),
+      everyMilliseconds: lookAgainMilliseconds,
     },
-    context,
-  );
+  });
 }

@@ -4,9 +4,9 @@
  */
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
-import { runController } from '../../client/machinery/controller.ts';
-import { keyOf, resources } from '../../client/object-ref.ts';
-import { perform, type Write } from '../../client/writes.ts';
+import { runWriter } from '../../client/machinery/controller.ts';
+import { resources } from '../../client/object-ref.ts';
+import type { Write } from '../../client/writes.ts';
 import { isActive } from '../namespaces/namespace-keys.ts';
 
 export interface ObservedAccounts {
@@ -28,23 +28,19 @@ export function runDefaultAccounts(context: ControllerContext): void {
   const client = context.clientOf('service-account-controller');
   const namespaces = context.informers.of(resources.namespaces);
   const accounts = context.informers.of(resources.serviceAccounts);
-  runController(
-    {
-      name: 'service accounts',
-      sources: [
-        { informer: namespaces, keysOf: (namespace) => [keyOf(namespace)] },
-        {
-          informer: accounts,
-          keysOf: ({ metadata }) => (metadata.name === name ? [metadata.namespace ?? ''] : []),
-        },
-      ],
-      observe: (key): ObservedAccounts => ({
-        namespace: namespaces.lister.byKey(key),
-        hasDefault: accounts.lister.get(key, name) !== null,
-      }),
-      plan: planDefaultAccount,
-      act: (write: Write) => perform(client, write),
-    },
-    context,
-  );
+  runWriter(context, client, {
+    name: 'service accounts',
+    sources: [
+      namespaces,
+      {
+        informer: accounts,
+        keysOf: ({ metadata }) => (metadata.name === name ? [metadata.namespace ?? ''] : []),
+      },
+    ],
+    observe: (key): ObservedAccounts => ({
+      namespace: namespaces.lister.byKey(key),
+      hasDefault: accounts.lister.get(key, name) !== null,
+    }),
+    plan: planDefaultAccount,
+  });
 }

@@ -3,11 +3,12 @@
  * (pkg/controller/serviceaccount/tokens_controller.go)
  */
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import { isDeleted } from '../../api/objects/object-state.ts';
 import type { Secret } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
-import { runController } from '../../client/machinery/controller.ts';
+import { runWriter } from '../../client/machinery/controller.ts';
 import { keyOf, refIn, resources } from '../../client/object-ref.ts';
-import { perform, removalOf, type Write } from '../../client/writes.ts';
+import { removalOf, type Write } from '../../client/writes.ts';
 
 export interface AccountTokens {
   /** Creates a token that is valid as long as both the account and the Secret exist. */
@@ -31,7 +32,7 @@ const uidKey = 'kubernetes.io/service-account.uid';
 const type = 'kubernetes.io/service-account-token';
 
 export function planTokenSecret({ secret, account, certificate, tokens }: ObservedToken): readonly Write[] {
-  if (secret === null || secret.type !== type || secret.metadata.deletionTimestamp !== undefined) return [];
+  if (secret === null || secret.type !== type || isDeleted(secret)) return [];
   const wanted = secret.metadata.annotations?.[uidKey] ?? '';
   const isOwned = account !== null && (wanted === '' || wanted === account.metadata.uid);
   if (!isOwned) return [removalOf(resources.secrets, secret)];
@@ -71,29 +72,22 @@ export function runTokenSecrets(
       .inNamespace(metadata.namespace ?? '')
       .filter((secret) => accountOf(secret) === metadata.name)
       .map(keyOf);
-  runController(
-    {
-      name: 'token secrets',
-      sources: [
-        { informer: secrets, keysOf: (secret) => [keyOf(secret)] },
-        { informer: accounts, keysOf: secretsOf },
-      ],
-      observe: async (key): Promise<ObservedToken> => {
-        const secret = secrets.lister.byKey(key);
-        const { namespace = '' } = secret?.metadata ?? {};
-        const ref = refIn(resources.serviceAccounts, {
-          namespace,
-          name: secret === null ? '' : accountOf(secret),
-        });
-        // Ask the server, not the informer: an outdated copy may miss a new account, and the account's Secret
-        // would then be deleted by mistake.
-        const account = secret === null || ref.name === '' ? null : await manager.find(ref);
-        return { secret, account, certificate: certificate(), tokens };
-      },
-      plan: planTokenSecret,
-      act: (write: Write) => perform(manager, write),
-      regularly: { keys: () => secrets.lister.all().map(keyOf), everyMilliseconds: lookAgainMilliseconds },
+  runWriter(context, manager, {
+    name: 'token secrets',
+    sources: [secrets, { informer: accounts, keysOf: secretsOf }],
+    observe: async (key): Promise<ObservedToken> => {
+      const secret = secrets.lister.byKey(key);
+      const { namespace = '' } = secret?.metadata ?? {};
+      const ref = refIn(resources.serviceAccounts, {
+        namespace,
+        name: secret === null ? '' : accountOf(secret),
+      });
+      // Ask the server, not the informer: an outdated copy may miss a new account, and the account's Secret
+      // would then be deleted by mistake.
+      const account = secret === null || ref.name === '' ? null : await manager.find(ref);
+      return { secret, account, certificate: certificate(), tokens };
     },
-    context,
-  );
+    plan: planTokenSecret,
+    regularly: { keys: () => secrets.lister.all().map(keyOf), everyMilliseconds: lookAgainMilliseconds },
+  });
 }

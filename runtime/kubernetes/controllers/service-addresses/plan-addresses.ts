@@ -9,7 +9,7 @@ import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import type { IPAddress, ServiceCIDR } from '../../api/schemas/generated/types/api-networking-v1.ts';
 import { isSame } from '../../apiserver/kinds/meta/field-checks.ts';
 import { resources } from '../../client/object-ref.ts';
-import { removalOf, type Write } from '../../client/writes.ts';
+import { removalOf, statusUpdate, type Write } from '../../client/writes.ts';
 import { planFinalizer } from '../volumes/plan-protection.ts';
 
 export const defaultCidrName = 'kubernetes';
@@ -84,5 +84,5 @@ export function planServiceCidr({ name, cidr, range, now }: ObservedCidr): reado
     ...known.filter(({ type }) => type !== 'Ready'),
     { type: 'Ready', lastTransitionTime: now, ...wanted },
   ];
-  return [{ kind: 'update', of, object: { ...cidr, status: { conditions } }, subresource: 'status' }];
+  return [statusUpdate(of, cidr, { conditions })];
 }

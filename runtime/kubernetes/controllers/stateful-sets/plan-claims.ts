@@ -4,7 +4,9 @@
  * `whenScaled: Delete`, a pod that the StatefulSet no longer wants becomes the owner of its claims.
  * (pkg/controller/statefulset/stateful_set_utils.go) Pure.
  */
+
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { isDeleted } from '../../api/objects/object-state.ts';
 import type { OwnerReference } from '../../api/schemas/generated/types/meta-v1.ts';
 import { isSame } from '../../apiserver/kinds/meta/field-checks.ts';
 import { referenceTo } from '../../client/machinery/ownership.ts';
@@ -28,7 +30,7 @@ export function planClaimOwners({ set, pods, surplus, claims }: ObservedClaims):
   const byName = new Map(pods.map((pod) => [pod.metadata.name, pod]));
   return [...claims.values()].flatMap((claim): readonly Write[] => {
     const podName = podNameOf(set, claim);
-    if (podName === null || claim.metadata.deletionTimestamp !== undefined) return [];
+    if (podName === null || isDeleted(claim)) return [];
     const pod = byName.get(podName);
     // A claim without a pod gets no new owner. But if the policy retains claims, the StatefulSet must still
     // be removed from the claim's owners.
@@ -60,7 +62,7 @@ export function planClaimOwners({ set, pods, surplus, claims }: ObservedClaims):
  */
 export function isDoomed(claim: ApiObject, podName: string): boolean {
   const isOfOldPod = ownersOf(claim).some(({ kind, name }) => kind === 'Pod' && name === podName);
-  return claim.metadata.deletionTimestamp !== undefined || (isOfOldPod && ownersOf(claim).length === 1);
+  return isDeleted(claim) || (isOfOldPod && ownersOf(claim).length === 1);
 }
 
 /** Returns the name of the pod for which the StatefulSet makes this claim; null for other claims. */

@@ -4,21 +4,20 @@
  */
 
 import type { ApiObject, ObjectLike, PodObject } from '../../api/objects/object-bytes.ts';
+import { isDeleted } from '../../api/objects/object-state.ts';
 import type { StatefulSet, StatefulSetStatus } from '../../api/schemas/generated/types/api-apps-v1.ts';
 import { claimOwned } from '../../client/machinery/ownership.ts';
 import { availableInMilliseconds, hasEnded, isReady } from '../../client/machinery/pod-state.ts';
 import type { EventText } from '../../client/machinery/record-events.ts';
-import { isSameStatus } from '../../client/machinery/status.ts';
 import { resources } from '../../client/object-ref.ts';
-import { removalOf, type Write } from '../../client/writes.ts';
+import { removalOf, statusChange, type Write } from '../../client/writes.ts';
 import { maxPodsAtOnce, roomForPods } from '../workloads/pending-limit.ts';
 import { findRevisions, planOldRevisions, planRevision, revisionLabel } from '../workloads/revisions.ts';
 import { isDoomed, planClaimOwners } from './plan-claims.ts';
 import { claimsOf, ordinalOf, specOf, statefulPod } from './stateful-pod.ts';
 
 export interface ObservedStatefulSet {
-  /** null if it was deleted */
-  readonly set: ObjectLike<StatefulSet> | null;
+  readonly set: ObjectLike<StatefulSet>;
   /** The pods and revisions that the StatefulSet owns or may adopt. */
   readonly pods: readonly PodObject[];
   readonly revisions: readonly ApiObject[];
@@ -34,7 +33,6 @@ export interface SetAction {
 }
 
 interface Facts extends ObservedStatefulSet {
-  readonly set: ObjectLike<StatefulSet>;
   /** The revision of the current template. */
   readonly update: ApiObject;
   /** The revision of pods that were not updated yet. */
@@ -51,7 +49,7 @@ interface Facts extends ObservedStatefulSet {
 
 export function planStatefulSet(observed: ObservedStatefulSet): readonly SetAction[] {
   const { set } = observed;
-  if (set === null || set.metadata.deletionTimestamp !== undefined) return [];
+  if (isDeleted(set)) return [];
   const pods = claimOwned(set, resources.pods, observed.pods);
   const owned = claimOwned(set, resources.controllerRevisions, observed.revisions);
   const revisions = findRevisions(set, owned.owned);
@@ -60,7 +58,7 @@ export function planStatefulSet(observed: ObservedStatefulSet): readonly SetActi
   // The pods need the name of the revision. If the revision does not exist yet, this plan creates it, and the
   // next plan creates the pods.
   if (revisions.current === null) return claimed;
-  const facts = factsOf({ ...observed, set, pods: pods.owned }, revisions.current, owned.owned);
+  const facts = factsOf({ ...observed, pods: pods.owned }, revisions.current, owned.owned);
   const status = statusOf(facts);
   const inUse = new Set([
     ...pods.owned.map(revisionOf),
@@ -68,29 +66,16 @@ export function planStatefulSet(observed: ObservedStatefulSet): readonly SetActi
     status.updateRevision ?? '',
   ]);
   const old = { ...revisions, old: revisions.old.filter(({ metadata }) => !inUse.has(metadata.name ?? '')) };
-  const object = { ...set, status };
-  return [
-    ...claimed,
-    ...(isSameStatus(status, set.status)
-      ? []
-      : [
-          {
-            owner: set,
-            write: { kind: 'update', of: resources.statefulSets, object, subresource: 'status' } as const,
-          },
-        ]),
-    ...planOldRevisions(set, old, new Set()).map((write) => ({ owner: set, write })),
+  const changes = [
+    ...statusChange(resources.statefulSets, set, status),
+    ...planOldRevisions(set, old, new Set()),
     // A surplus pod must own its claims before it is deleted.
-    ...planClaimOwners(facts).map((write) => ({ owner: set, write })),
-    ...planPods(facts),
+    ...planClaimOwners(facts),
   ];
+  return [...claimed, ...changes.map((write) => ({ owner: set, write })), ...planPods(facts)];
 }
 
-function factsOf(
-  observed: ObservedStatefulSet & { readonly set: ObjectLike<StatefulSet> },
-  update: ApiObject,
-  revisions: readonly ApiObject[],
-): Facts {
+function factsOf(observed: ObservedStatefulSet, update: ApiObject, revisions: readonly ApiObject[]): Facts {
   const { set, pods } = observed;
   const { replicas = 1, ordinals, podManagementPolicy } = specOf(set);
   const start = ordinals?.start ?? 0;
@@ -131,7 +116,7 @@ function planPods(facts: Facts): readonly SetAction[] {
     // In an ordered set, an unhealthy pod is not deleted while a pod with a lower ordinal is unhealthy too.
     // The unhealthy pods may have the only copies of the application's data.
     if (isOrdered && !isAvailable(facts, pod) && pod !== lowestUnhealthy) return actions;
-    if (pod.metadata.deletionTimestamp === undefined) actions.push(deletionOf(set, pod));
+    if (!isDeleted(pod)) actions.push(deletionOf(set, pod));
     if (isOrdered) return actions;
   }
   return actions.length > 0 ? actions : planUpdate(facts);
@@ -141,7 +126,7 @@ function planPods(facts: Facts): readonly SetAction[] {
 function planReplica(facts: Facts, ordinal: number, pod: PodObject | null): readonly SetAction[] {
   const { set, claims } = facts;
   if (pod !== null) {
-    if (pod.metadata.deletionTimestamp !== undefined) return [];
+    if (isDeleted(pod)) return [];
     // Create missing claims again: a pending pod whose claim was deleted could never start.
     if (pod.status?.phase === 'Pending') return createClaims(facts, pod.metadata.name ?? '');
     if (!hasEnded(pod)) return [];
@@ -199,7 +184,7 @@ function planUpdate(facts: Facts): readonly SetAction[] {
   if (updateStrategy?.type === 'OnDelete' || wanted.length < (specOf(set).replicas ?? 1)) return [];
   for (let index = wanted.length - 1; index >= (updateStrategy?.rollingUpdate?.partition ?? 0); index -= 1) {
     const pod = wanted[index] ?? null;
-    if (pod === null || pod.metadata.deletionTimestamp !== undefined) return [];
+    if (pod === null || isDeleted(pod)) return [];
     if (revisionOf(pod) !== update.metadata.name) return [deletionOf(set, pod)];
     if (!isAvailable(facts, pod)) return [];
   }
@@ -208,10 +193,7 @@ function planUpdate(facts: Facts): readonly SetAction[] {
 
 function isAvailable({ set, nowMilliseconds }: Facts, pod: PodObject): boolean {
   const seconds = specOf(set).minReadySeconds ?? 0;
-  return (
-    pod.metadata.deletionTimestamp === undefined &&
-    availableInMilliseconds(pod, seconds, nowMilliseconds) === 0
-  );
+  return !isDeleted(pod) && availableInMilliseconds(pod, seconds, nowMilliseconds) === 0;
 }
 
 function revisionOf({ metadata }: ApiObject): string {
@@ -221,10 +203,9 @@ function revisionOf({ metadata }: ApiObject): string {
 function statusOf(facts: Facts): StatefulSetStatus {
   const { set, pods, update, current, wanted } = facts;
   const count = (matches: (pod: PodObject) => boolean): number => pods.filter(matches).length;
-  const isLeaving = (pod: PodObject): boolean => pod.metadata.deletionTimestamp !== undefined;
   const of = ({ metadata }: ApiObject) =>
-    count((pod) => !isLeaving(pod) && revisionOf(pod) === metadata.name);
-  const [ready, updated] = [count((pod) => isReady(pod) && !isLeaving(pod)), of(update)];
+    count((pod) => !isDeleted(pod) && revisionOf(pod) === metadata.name);
+  const [ready, updated] = [count((pod) => isReady(pod) && !isDeleted(pod)), of(update)];
   const isRolling = specOf(set).updateStrategy?.type !== 'OnDelete';
   const isComplete =
     isRolling && updated === wanted.length && ready === wanted.length && pods.length === ready;

@@ -7,12 +7,12 @@ import type { NodeObject, PodObject } from '../../api/objects/object-bytes.ts';
 import { hasCondition } from '../../api/objects/object-state.ts';
 import type { Taint } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { conditionPatch } from '../../client/machinery/patch-condition.ts';
-import { hasEnded, isReady } from '../../client/machinery/pod-state.ts';
+import { isActive, isReady } from '../../client/machinery/pod-state.ts';
 import { refIn, resources } from '../../client/object-ref.ts';
 import type { Write } from '../../client/writes.ts';
 import { notReadyKey } from '../nodes/node-object.ts';
 import { unreachableKey } from '../nodes/plan-node-health.ts';
-import { tolerates } from './tolerates.ts';
+import { acceptsTaint } from './tolerates.ts';
 
 export interface ObservedPods {
   /** Null if the node is missing. The controller in `pods/` then deletes its pods. */
@@ -45,7 +45,7 @@ const sparedMilliseconds = 2_000;
 export function planEvictions(observed: ObservedPods): readonly Write[] {
   const { node, pods, marked, now } = observed;
   if (node === null) return [];
-  return pods.filter(isAffected).flatMap((pod) => {
+  return pods.filter(isActive).flatMap((pod) => {
     const isMisleading = isSilent(node) && isReady(pod) && !marked.has(pod.metadata.uid ?? '');
     return [
       ...(isMisleading ? [conditionPatch(pod, { type: 'Ready', status: 'False', ...silence }, now)] : []),
@@ -57,7 +57,7 @@ export function planEvictions(observed: ObservedPods): readonly Write[] {
 /** Milliseconds until the next pod must be deleted or checked. Null if no pod has a time limit. */
 export function nextEvictionInMilliseconds(observed: ObservedPods): number | null {
   const left = observed.pods
-    .filter(isAffected)
+    .filter(isActive)
     .map((pod) => leftMilliseconds(observed, pod))
     .filter((milliseconds) => milliseconds !== null && milliseconds > 0) as readonly number[];
   if (observed.spared?.size) return Math.min(sparedMilliseconds, ...left);
@@ -72,7 +72,7 @@ export function toleratedMilliseconds(pod: PodObject, node: NodeObject, isSpared
   const tolerations = pod.spec?.tolerations ?? [];
   const limits = evictingTaints(node).map((taint) => {
     if (isSpared && healthKeys.includes(taint.key)) return null;
-    const toleration = tolerations.find((one) => tolerates(one, taint));
+    const toleration = tolerations.find((one) => acceptsTaint(one, taint));
     if (toleration === undefined) return 0;
     const { tolerationSeconds } = toleration;
     return tolerationSeconds === undefined ? null : Math.max(0, Number(tolerationSeconds) * 1000);
@@ -87,11 +87,6 @@ export function evictingTaints(node: NodeObject): readonly Taint[] {
 
 export function isSilent(node: NodeObject): boolean {
   return hasCondition(node, 'Ready', 'Unknown');
-}
-
-/** Whether taints affect the pod. Returns false for a pod that has ended or is being deleted. */
-function isAffected(pod: PodObject): boolean {
-  return pod.metadata.deletionTimestamp === undefined && !hasEnded(pod);
 }
 
 function leftMilliseconds(

@@ -3,11 +3,10 @@
 import { timeOf } from '../../../base/clock.ts';
 import type { ApiObject, PodObject } from '../../api/objects/object-bytes.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
-import { runController } from '../../client/machinery/controller.ts';
+import { runWriter } from '../../client/machinery/controller.ts';
 import type { Informer } from '../../client/machinery/informer.ts';
 import { isReady, nodeOf } from '../../client/machinery/pod-state.ts';
-import { keyOf, resources } from '../../client/object-ref.ts';
-import { perform, type Write } from '../../client/writes.ts';
+import { resources } from '../../client/object-ref.ts';
 import { switchedOffAnnotation } from '../nodes/node-object.ts';
 import type { Member } from '../nodes/watch-nodes.ts';
 import { driverOf, isExclusiveDisk } from '../volumes/external-volumes.ts';
@@ -91,21 +90,14 @@ export function runEvictions(
     );
     return { node, pods: own, limitedMilliseconds, marked, spared, now };
   };
-  runController(
-    {
-      name: 'taints',
-      sources: [
-        { informer: nodes, keysOf: (node) => [keyOf(node)] },
-        { informer: pods, keysOf: (pod) => [nodeOf(pod)].filter((name) => name !== '') },
-      ],
-      reads: placement.informers,
-      observe,
-      plan: planEvictions,
-      act: (write: Write) => perform(client, write),
-      againAfter: nextEvictionInMilliseconds,
-    },
-    context,
-  );
+  runWriter(context, client, {
+    name: 'taints',
+    sources: [nodes, { informer: pods, keysOf: (pod) => [nodeOf(pod)].filter((name) => name !== '') }],
+    reads: placement.informers,
+    observe,
+    plan: planEvictions,
+    againAfter: nextEvictionInMilliseconds,
+  });
 }
 
 function followPlacement({ informers }: ControllerContext) {

@@ -4,7 +4,7 @@ import type { ApiObject, ClaimObject, PodObject } from '../../api/objects/object
 import { defaultClassFor } from '../../apiserver/admission/default-classes.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { runController } from '../../client/machinery/controller.ts';
-import { openOwnWrites } from '../../client/machinery/own-writes.ts';
+import { openOwnWrites, runTrackedWriter } from '../../client/machinery/own-writes.ts';
 import { keyOf, resources } from '../../client/object-ref.ts';
 import type { Write } from '../../client/writes.ts';
 import { awaitedProvisionerOf, selectedNodeOf } from './external-volumes.ts';
@@ -16,8 +16,6 @@ import { claimsOf } from './plan-protection.ts';
 /** A provisioner that has refused the node of a pod with `nodeName` is asked again after this time. */
 const refusedMilliseconds = 30_000;
 
-type ObservedPhase = Readonly<Record<'volume' | 'claim', ApiObject | null>>;
-
 export function runClaimBinding(context: ControllerContext): void {
   const { clock, informers } = context;
   const client = context.clientOf('persistent-volume-binder');
@@ -27,9 +25,6 @@ export function runClaimBinding(context: ControllerContext): void {
   const pods = informers.of(resources.pods);
   const nodes = informers.of(resources.nodes);
   const writes = openOwnWrites({ client, informers, clock });
-  const act = async ({ key, write }: { readonly key: string; readonly write: Write }): Promise<void> => {
-    await writes.send(key, write);
-  };
   const unboundKeys = (): readonly string[] =>
     claims.lister
       .all()
@@ -49,13 +44,13 @@ export function runClaimBinding(context: ControllerContext): void {
     refusedAt.set(claim, since);
     return clock.now() - since < refusedMilliseconds;
   };
-  runController<ObservedBinding, { readonly key: string; readonly write: Write }>(
+  runController<ObservedBinding, Write>(
     {
       name: 'claims',
       // Bind one claim at a time, so that two claims never choose the same volume.
       workers: 1,
       sources: [
-        { informer: claims, keysOf: (claim) => [keyOf(claim)] },
+        claims,
         { informer: volumes, keysOf: keysOfVolume },
         { informer: classes, keysOf: unboundKeys },
         { informer: pods, keysOf: keysOfPod },
@@ -65,13 +60,9 @@ export function runClaimBinding(context: ControllerContext): void {
       isCurrent: () => writes.areShown('claims'),
       observe: (key) => {
         const claim = claims.lister.byKey(key);
-        const { namespace = '', name = '' } = claim?.metadata ?? {};
         const user =
-          claim === null
-            ? undefined
-            : pods.lister
-                .inNamespace(namespace)
-                .find((pod) => keysOfPod(pod).includes(key) && claimsOf(pod).includes(name));
+          claim &&
+          pods.lister.inNamespace(claim.metadata.namespace ?? '').find((pod) => keysOfPod(pod).includes(key));
         const nodeName = user?.spec?.nodeName || selectedNodeOf(claim);
         const node = nodes.lister.get('', nodeName);
         const storageClass = classes.lister.get('', claim?.spec?.storageClassName ?? '');
@@ -88,44 +79,36 @@ export function runClaimBinding(context: ControllerContext): void {
               : { name: nodeName, labels: node?.metadata.labels ?? {} },
         };
       },
-      plan: (observed) => planBinding(observed).map((write) => ({ key: 'claims', write })),
+      plan: planBinding,
       againAfter: ({ claim }) => (isRefused(claim) ? refusedMilliseconds : null),
-      act,
+      act: (write) => writes.send('claims', write),
     },
     context,
   );
-  runController<ObservedPhase, { readonly key: string; readonly write: Write }>(
-    {
-      name: 'phases of volumes',
-      sources: [
-        { informer: volumes, keysOf: (volume) => [keyOf(volume)] },
-        {
-          informer: claims,
-          keysOf: (claim: ClaimObject) => {
-            const name = claim.spec?.volumeName ?? '';
-            if (name !== '') return [name];
-            return volumes.lister
-              .all()
-              .filter((one) => claimOf(one)?.uid === claim.metadata.uid)
-              .map(keyOf);
-          },
+  runTrackedWriter(context, client, {
+    name: 'phases of volumes',
+    sources: [
+      volumes,
+      {
+        informer: claims,
+        keysOf: (claim: ClaimObject) => {
+          const name = claim.spec?.volumeName ?? '';
+          if (name !== '') return [name];
+          return volumes.lister
+            .all()
+            .filter((one) => claimOf(one)?.uid === claim.metadata.uid)
+            .map(keyOf);
         },
-      ],
-      isCurrent: (key) => writes.areShown(`volume ${key}`),
-      observe: async (key) => {
-        const volume = volumes.lister.byKey(key);
-        const { namespace = '', name = '', uid } = (volume && claimOf(volume)) ?? {};
-        const claim = claims.lister.get(namespace, name);
-        if (!uid || !namespace || !name || claim?.metadata.uid === uid) return { volume, claim };
-        // A released volume may be erased, and the informer may only lag. So ask the server.
-        return { volume, claim: await client.find({ ...resources.persistentVolumeClaims, namespace, name }) };
       },
-      plan: ({ volume, claim }) => {
-        const key = `volume ${volume?.metadata.name}`;
-        return planVolumePhase(volume, claim).map((write) => ({ key, write }));
-      },
-      act,
+    ],
+    observe: async (key) => {
+      const volume = volumes.lister.byKey(key);
+      const { namespace = '', name = '', uid } = (volume && claimOf(volume)) ?? {};
+      const claim = claims.lister.get(namespace, name);
+      if (!uid || !namespace || !name || claim?.metadata.uid === uid) return { volume, claim };
+      // A released volume may be erased, and the informer may only lag. So ask the server.
+      return { volume, claim: await client.find({ ...resources.persistentVolumeClaims, namespace, name }) };
     },
-    context,
-  );
+    plan: ({ volume, claim }) => planVolumePhase(volume, claim),
+  });
 }

@@ -3,6 +3,7 @@
  * volumes. (k8s.io/component-helpers/storage/volume) Pure.
  */
 import type { ApiObject, ClaimObject, ObjectLike, VolumeObject } from '../../api/objects/object-bytes.ts';
+import { isDeleted } from '../../api/objects/object-state.ts';
 import { roundUpToWhole } from '../../api/quantities.ts';
 import type {
   ObjectReference,
@@ -12,7 +13,7 @@ import type {
 } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { StorageClass } from '../../api/schemas/generated/types/api-storage-v1.ts';
 import { selects } from '../../apiserver/kinds/meta/selection.ts';
-import { type LabelledNode, matchesTerm } from '../workloads/node-terms.ts';
+import { type LabelledNode, matchTerm } from '../workloads/node-terms.ts';
 import { awaitsCopy } from './copy-marks.ts';
 import { replacementIdOf, restoreIdOf } from './restore-marks.ts';
 
@@ -39,7 +40,7 @@ export function volumesFor(claim: ApiObject, volumes: readonly VolumeObject[]): 
       const { accessModes, capacity, storageClassName, volumeMode, claimRef } = volumeSpecOf(volume);
       return (
         !claimRef &&
-        volume.metadata.deletionTimestamp === undefined &&
+        !isDeleted(volume) &&
         (storageClassName ?? '') === (spec.storageClassName ?? '') &&
         (volumeSpecOf(volume).volumeAttributesClassName ?? '') === (spec.volumeAttributesClassName ?? '') &&
         (volumeMode ?? 'Filesystem') === (spec.volumeMode ?? 'Filesystem') &&
@@ -56,7 +57,7 @@ export function volumesFor(claim: ApiObject, volumes: readonly VolumeObject[]): 
 /** Whether pods on this node can use the volume. */
 export function reaches(node: LabelledNode, volume: VolumeObject): boolean {
   const terms = volumeSpecOf(volume).nodeAffinity?.required?.nodeSelectorTerms;
-  return !terms || terms.some((term) => matchesTerm(term, node));
+  return !terms || terms.some((term) => matchTerm(term)(node));
 }
 
 /** Whether the claims of this class get their volumes only when a pod that uses them has a node. */

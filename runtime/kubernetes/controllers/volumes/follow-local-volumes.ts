@@ -32,7 +32,7 @@ export function followLocalVolumes(context: ControllerContext): void {
     {
       name: 'local volumes',
       sources: [
-        { informer: volumes, keysOf: (volume) => [keyOf(volume)] },
+        volumes,
         {
           informer: claims,
           keysOf: (claim: ClaimObject) => [claim.spec?.volumeName ?? ''].filter(Boolean),

@@ -5,12 +5,14 @@
 
 import { messageOf } from '../../../base/message-of.ts';
 import type { ApiObject, PodObject } from '../../api/objects/object-bytes.ts';
+import { isDeleted } from '../../api/objects/object-state.ts';
 import type { Volume } from '../../api/schemas/generated/types/api-core-v1.ts';
-import { ApiError } from '../../api/status.ts';
+import { hasReason } from '../../client/answers.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { runController } from '../../client/machinery/controller.ts';
+import { controllerKeys } from '../../client/machinery/lookups.ts';
 import { openOwnWrites } from '../../client/machinery/own-writes.ts';
-import { controllerOf, isControlledBy, referenceTo } from '../../client/machinery/ownership.ts';
+import { isControlledBy, referenceTo } from '../../client/machinery/ownership.ts';
 import { eventRecorder } from '../../client/machinery/record-events.ts';
 import { keyOf, resources } from '../../client/object-ref.ts';
 
@@ -38,15 +40,8 @@ export function runEphemeralClaims(context: ControllerContext): void {
       name: 'ephemeral PVCs',
       sources: [
         { informer: pods, keysOf: (pod) => (ephemeralVolumes(pod).length === 0 ? [] : [keyOf(pod)]) },
-        {
-          informer: claims,
-          // If a claim of a running pod was deleted, the pod needs a new one.
-          keysOf: (claim) => {
-            const owner = controllerOf(claim);
-            const { namespace = '' } = claim.metadata;
-            return owner?.kind === 'Pod' ? [keyOf({ metadata: { namespace, name: owner.name } })] : [];
-          },
-        },
+        // If a claim of a running pod was deleted, the pod needs a new one.
+        { informer: claims, keysOf: (claim) => controllerKeys('Pod', claim) },
       ],
       isCurrent: writes.areShown,
       observe: (key) => {
@@ -72,7 +67,7 @@ export function runEphemeralClaims(context: ControllerContext): void {
           });
         } catch (error) {
           // If the claim exists already, the informer shows it soon.
-          if (error instanceof ApiError && error.reason === 'AlreadyExists') return;
+          if (hasReason(error, 'AlreadyExists')) return;
           warn(`The PVC ${claim.metadata.name} cannot be created: ${messageOf(error)}`);
           throw error;
         }
@@ -83,7 +78,7 @@ export function runEphemeralClaims(context: ControllerContext): void {
 }
 
 export function planEphemeralClaims({ pod, claim }: ObservedClaims): readonly ClaimAction[] {
-  if (pod === null || pod.metadata.deletionTimestamp !== undefined) return [];
+  if (pod === null || isDeleted(pod)) return [];
   return ephemeralVolumes(pod).flatMap((volume): readonly ClaimAction[] => {
     const name = `${pod.metadata.name}-${volume.name}`;
     const existing = claim(name);

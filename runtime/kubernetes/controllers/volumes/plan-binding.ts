@@ -6,11 +6,11 @@
 
 import { awaitsClass } from '../../api/objects/class-marks.ts';
 import type { ApiObject, ClaimObject, ObjectLike, VolumeObject } from '../../api/objects/object-bytes.ts';
-import { annotationOf } from '../../api/objects/object-state.ts';
+import { annotationOf, isDeleted } from '../../api/objects/object-state.ts';
 import type { ObjectReference } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { StorageClass } from '../../api/schemas/generated/types/api-storage-v1.ts';
 import { resources } from '../../client/object-ref.ts';
-import { removalOf, type Write } from '../../client/writes.ts';
+import { removalOf, statusUpdate, type Write } from '../../client/writes.ts';
 import type { LabelledNode } from '../workloads/node-terms.ts';
 import { awaitsCopy } from './copy-marks.ts';
 import { askedAnnotation, driverOf, selectedNodeAnnotation } from './external-volumes.ts';
@@ -45,14 +45,9 @@ const bindingAnnotations = {
   'pv.kubernetes.io/bound-by-controller': 'yes',
 };
 
-export function planBinding({
-  claim,
-  volumes,
-  storageClass,
-  defaultClass,
-  node,
-}: ObservedBinding): readonly Write[] {
-  if (claim === null || claim.metadata.deletionTimestamp !== undefined) return [];
+export function planBinding(observed: ObservedBinding): readonly Write[] {
+  const { claim, volumes, storageClass, defaultClass, node } = observed;
+  if (claim === null || isDeleted(claim)) return [];
   const { volumeName = '' } = claimSpecOf(claim);
   if (volumeName !== '') {
     const volume = volumes.find(({ metadata }) => metadata.name === volumeName);
@@ -99,15 +94,12 @@ export function planVolumePhase(volume: VolumeObject | null, claim: ClaimObject 
   const phase = isMissing || isSurplus(volume, claim) ? 'Released' : isBound ? 'Bound' : 'Available';
   const mustEnd =
     isMissing &&
-    volume.metadata.deletionTimestamp === undefined &&
+    !isDeleted(volume) &&
     volumeSpecOf(volume).persistentVolumeReclaimPolicy === 'Delete' &&
     [localProvisioner, replicatedProvisioner].includes(annotationOf(volume, provisionerAnnotation));
   const of = resources.persistentVolumes;
-  const object = { ...volume, status: { ...volume.status, phase } };
   return [
-    ...((volume.status?.phase ?? '') === phase
-      ? []
-      : [{ kind: 'update', of, object, subresource: 'status' } as const]),
+    ...(volume.status?.phase === phase ? [] : [statusUpdate(of, volume, { ...volume.status, phase })]),
     ...(mustEnd ? [removalOf(of, volume)] : []),
   ];
 }
@@ -183,13 +175,11 @@ function boundStatus(claim: ClaimObject, volume: VolumeObject): Write {
     capacity: storage ? { storage } : capacity,
     ...(volumeAttributesClassName && { currentVolumeAttributesClassName: volumeAttributesClassName }),
   };
-  const object = { ...claim, status };
-  return { kind: 'update', of: resources.persistentVolumeClaims, object, subresource: 'status' };
+  return statusUpdate(resources.persistentVolumeClaims, claim, status);
 }
 
 function phaseOf(claim: ClaimObject, phase: string): Write {
-  const object = { ...claim, status: { ...claim.status, phase } };
-  return { kind: 'update', of: resources.persistentVolumeClaims, object, subresource: 'status' };
+  return statusUpdate(resources.persistentVolumeClaims, claim, { ...claim.status, phase });
 }
 
 function localVolume(claim: ClaimObject, storageClass: ObjectLike<StorageClass>, nodeName: string): Write {

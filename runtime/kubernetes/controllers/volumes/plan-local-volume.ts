@@ -2,7 +2,7 @@
 
 import { growsByItself } from '../../api/objects/class-marks.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { annotationOf } from '../../api/objects/object-state.ts';
+import { annotationOf, isDeleted } from '../../api/objects/object-state.ts';
 import type { EventText } from '../../client/machinery/record-events.ts';
 import { bytesOf, claimSpecOf, volumeSpecOf } from './find-volume.ts';
 import { directoryFinalizer, localClass, provisionerAnnotation } from './local-class.ts';
@@ -29,9 +29,7 @@ export function planLocalVolume({ volume, claim, hasNode }: ObservedLocalVolume)
   if (!isLocalVolume(volume)) return null;
   if (!hasNode && nodeOfVolume(volume) !== '' && !isLost(volume))
     return withAnnotations(volume, { [dataAnnotation]: 'lost' });
-  const awaitsNode =
-    volume.metadata.deletionTimestamp !== undefined &&
-    (volume.metadata.finalizers ?? []).includes(directoryFinalizer);
+  const awaitsNode = isDeleted(volume) && (volume.metadata.finalizers ?? []).includes(directoryFinalizer);
   if (awaitsNode && isLost(volume)) return withoutDirectoryFinalizer(volume);
   if (claim === null) return null;
   const wish = annotationOf(claim, enforceAnnotation);

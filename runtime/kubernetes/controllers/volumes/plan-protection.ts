@@ -5,6 +5,7 @@
  * (pkg/controller/volume/pvcprotection, pvprotection) Pure.
  */
 import type { ApiObject, PodObject, VolumeObject } from '../../api/objects/object-bytes.ts';
+import { isDeleted } from '../../api/objects/object-state.ts';
 import type { Volume } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { attributesClassesOf } from '../../apiserver/kinds/core/volumes/attributes-class.ts';
 import { isControlledBy } from '../../client/machinery/ownership.ts';
@@ -73,12 +74,11 @@ interface Protected {
 export function planFinalizer(object: ApiObject, { of, finalizer, isUsed }: Protected): readonly Write[] {
   const { finalizers = [] } = object.metadata;
   const isProtected = finalizers.includes(finalizer);
-  const isDeleted = object.metadata.deletionTimestamp !== undefined;
-  if (isDeleted !== isProtected || (isDeleted && isUsed())) return [];
+  if (isDeleted(object) !== isProtected || (isProtected && isUsed())) return [];
   // Remove the finalizer if the object is being deleted. In the only other case, the finalizer is missing, so
   // add it.
   const others = finalizers.filter((one) => one !== finalizer);
-  const next = isDeleted ? others : [...others, finalizer];
+  const next = isDeleted(object) ? others : [...others, finalizer];
   const metadata = { ...object.metadata, finalizers: next };
   return [{ kind: 'update', of, object: { ...object, metadata } }];
 }

@@ -5,10 +5,9 @@
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { attributesClassesOf } from '../../apiserver/kinds/core/volumes/attributes-class.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
-import { runController } from '../../client/machinery/controller.ts';
+import { runWriter } from '../../client/machinery/controller.ts';
 import type { Informer } from '../../client/machinery/informer.ts';
 import { keyOf, resources } from '../../client/object-ref.ts';
-import { perform, type Write } from '../../client/writes.ts';
 import {
   claimsOf,
   claimWaits,
@@ -30,40 +29,29 @@ function protectClaims(context: ControllerContext): void {
   const pods = context.informers.of(resources.pods);
   const keysOfPod = (pod: ApiObject): readonly string[] =>
     claimsOf(pod).map((name) => keyOf({ metadata: { ...pod.metadata, name } }));
-  runController<ObservedClaim, Write>(
-    {
-      name: 'claims of volumes',
-      sources: [
-        { informer: claims, keysOf: (claim) => [keyOf(claim)] },
-        { informer: pods, keysOf: keysOfPod },
-      ],
-      observe: async (key) => {
-        const claim = claims.lister.byKey(key);
-        if (claim === null || !claimWaits(claim)) return { claim, pods: [] };
-        // Ask the server, not the informer: the informer may still lack a new pod that uses the claim.
-        const { namespace = '' } = claim.metadata;
-        return { claim, pods: (await client.list({ ...resources.pods, namespace })).items };
-      },
-      plan: planClaim,
-      act: (write) => perform(client, write),
+  runWriter<ObservedClaim>(context, client, {
+    name: 'claims of volumes',
+    sources: [claims, { informer: pods, keysOf: keysOfPod }],
+    observe: async (key) => {
+      const claim = claims.lister.byKey(key);
+      if (claim === null || !claimWaits(claim)) return { claim, pods: [] };
+      // Ask the server, not the informer: the informer may still lack a new pod that uses the claim.
+      const { namespace = '' } = claim.metadata;
+      return { claim, pods: (await client.list({ ...resources.pods, namespace })).items };
     },
-    context,
-  );
+    plan: planClaim,
+  });
 }
 
 function protectVolumes(context: ControllerContext): void {
   const client = context.clientOf('pv-protection-controller');
   const volumes = context.informers.of(resources.persistentVolumes);
-  runController<ApiObject | null, Write>(
-    {
-      name: 'volumes',
-      sources: [{ informer: volumes, keysOf: (volume) => [keyOf(volume)] }],
-      observe: (key) => volumes.lister.byKey(key),
-      plan: planVolume,
-      act: (write) => perform(client, write),
-    },
-    context,
-  );
+  runWriter(context, client, {
+    name: 'volumes',
+    sources: [volumes],
+    observe: (key) => volumes.lister.byKey(key),
+    plan: planVolume,
+  });
 }
 
 function protectAttributesClasses(context: ControllerContext): void {
@@ -74,20 +62,13 @@ function protectAttributesClasses(context: ControllerContext): void {
     informers.of(resources.persistentVolumes),
     informers.of(resources.persistentVolumeClaims),
   ];
-  runController(
-    {
-      name: 'classes of volume attributes',
-      sources: [
-        { informer: classes, keysOf: (one) => [keyOf(one)] },
-        ...users.map((informer) => ({ informer, keysOf: attributesClassesOf })),
-      ],
-      observe: (key) => ({
-        object: classes.lister.byKey(key),
-        all: users.flatMap(({ lister }) => lister.all()),
-      }),
-      plan: ({ object, all }) => planAttributesClass(object, all),
-      act: (write: Write) => perform(client, write),
-    },
-    context,
-  );
+  runWriter(context, client, {
+    name: 'classes of volume attributes',
+    sources: [classes, ...users.map((informer) => ({ informer, keysOf: attributesClassesOf }))],
+    observe: (key) => ({
+      object: classes.lister.byKey(key),
+      all: users.flatMap(({ lister }) => lister.all()),
+    }),
+    plan: ({ object, all }) => planAttributesClass(object, all),
+  });
 }

@@ -6,19 +6,14 @@
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import type { PodTemplateSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { isNamespaceTerminating } from '../../client/answers.ts';
-import type { OwnWrites } from '../../client/machinery/own-writes.ts';
+import type { ControllerContext } from '../../client/controller-context.ts';
 import { referenceTo } from '../../client/machinery/ownership.ts';
-import type { EventText, RecordEvent } from '../../client/machinery/record-events.ts';
+import type { EventText } from '../../client/machinery/record-events.ts';
 import { keyOf, resources } from '../../client/object-ref.ts';
 import { removalOf, type Write } from '../../client/writes.ts';
 import { waitReason } from '../writers/plan-turns.ts';
-import type { WriterGate } from '../writers/writer-gate.ts';
-
-/** The reason why pods could not be created or deleted, for the status of their owner. */
-export interface PodFailure {
-  readonly reason: 'FailedCreate' | 'FailedDelete' | typeof waitReason;
-  readonly message: string;
-}
+import { writerGateOf } from '../writers/writer-gate.ts';
+import type { PodFailure, Workloads } from './open-workloads.ts';
 
 /** The actions of a controller that has pods. */
 export type PodAction =
@@ -31,40 +26,26 @@ export type PodAction =
   /** Forget the last failure, because no pod needs to be created or deleted now. */
   | { readonly kind: 'forget failure'; readonly owner: ApiObject };
 
-export interface PodMaker {
-  /**
-   * Creates and deletes pods in batches that double in size. This way, only a few requests are wasted if the
-   * server refuses the pods. Rejects after the first batch with a failure.
-   */
-  readonly act: (action: PodAction) => Promise<void>;
-  /** The last failure for the owner with this key; null if its last attempt succeeded. */
-  readonly failureOf: (key: string) => PodFailure | null;
-  /** Call this when the owner has been deleted. */
-  readonly forgetFailure: (key: string) => void;
-}
-
 /** Batches do not grow further, because a batch runs on the API's thread, and other clients wait for it. */
 const maxBatch = 8;
 
-export interface PodMakerOptions {
-  readonly writes: OwnWrites;
-  readonly record: RecordEvent;
-  /** No further batch starts after this signal aborts, because another node may lead then. */
-  readonly signal: AbortSignal;
-  readonly gate: Pick<WriterGate, 'admit'>;
-  /** Gets the key of an owner whose pod has to wait for a claim. */
-  readonly askAgain: (key: string) => void;
-}
-
-export function podMaker({ writes, record, signal, gate, askAgain }: PodMakerOptions): PodMaker {
-  const failures = new Map<string, PodFailure>();
+/**
+ * Returns the `act` of a controller that has pods. It creates and deletes them in batches that double in
+ * size. This way, only a few requests are wasted if the server refuses the pods. It rejects after the first
+ * batch with a failure.
+ */
+export function podMaker(
+  context: ControllerContext,
+  { send, record, failures, askAgain }: Pick<Workloads, 'send' | 'record' | 'failures' | 'askAgain'>,
+) {
+  const gate = writerGateOf(context);
   const create = (owner: ApiObject, pod: ApiObject): Promise<string | null> =>
     gate.admit(owner, pod, async () => {
-      const made = await writes.send(keyOf(owner), { kind: 'create', of: resources.pods, object: pod });
+      const made = await send(owner, { kind: 'create', of: resources.pods, object: pod });
       record(owner, normal('SuccessfulCreate', `Created pod: ${made?.metadata.name}`));
     });
   const remove = async (owner: ApiObject, pod: ApiObject): Promise<null> => {
-    await writes.send(keyOf(owner), removalOf(resources.pods, pod));
+    await send(owner, removalOf(resources.pods, pod));
     record(owner, normal('SuccessfulDelete', `Deleted pod: ${pod.metadata.name}`));
     return null;
   };
@@ -76,7 +57,8 @@ export function podMaker({ writes, record, signal, gate, askAgain }: PodMakerOpt
   ): Promise<void> => {
     const key = keyOf(owner);
     for (let done = 0, size = 1; done < pods.length; size = Math.min(2 * size, maxBatch)) {
-      if (signal.aborted) return;
+      // Another node may lead by now.
+      if (context.signal.aborted) return;
       const batch = pods.slice(done, done + size);
       done += batch.length;
       const results = await Promise.allSettled(batch.map((pod) => work(owner, pod)));
@@ -84,7 +66,7 @@ export function podMaker({ writes, record, signal, gate, askAgain }: PodMakerOpt
       const [wait] = results.flatMap((result) => (result.status === 'fulfilled' && result.value) || []);
       if (wait !== undefined) {
         failures.set(key, { reason: waitReason, message: wait });
-        return askAgain(key);
+        return askAgain(owner);
       }
       if (refused === undefined) continue;
       const error: unknown = refused.reason;
@@ -98,23 +80,32 @@ export function podMaker({ writes, record, signal, gate, askAgain }: PodMakerOpt
     }
     failures.delete(key);
   };
-  return {
-    act: async (action) => {
-      const { kind, owner } = action;
-      switch (kind) {
-        case 'write':
-          return void (await writes.send(keyOf(owner), action.write));
-        case 'create pods':
-          return inBatches(owner, action.pods, create, { reason: 'FailedCreate', text: 'Error creating' });
-        case 'delete pods':
-          return inBatches(owner, action.pods, remove, { reason: 'FailedDelete', text: 'Error deleting' });
-        case 'forget failure':
-          failures.delete(keyOf(owner));
-      }
-    },
-    failureOf: (key) => failures.get(key) ?? null,
-    forgetFailure: (key) => void failures.delete(key),
+  return async (action: PodAction): Promise<void> => {
+    const { kind, owner } = action;
+    switch (kind) {
+      case 'write':
+        return void (await send(owner, action.write));
+      case 'create pods':
+        return inBatches(owner, action.pods, create, { reason: 'FailedCreate', text: 'Error creating' });
+      case 'delete pods':
+        return inBatches(owner, action.pods, remove, { reason: 'FailedDelete', text: 'Error deleting' });
+      case 'forget failure':
+        failures.delete(keyOf(owner));
+    }
   };
+}
+
+/** Returns the action for these pods, if there are any. */
+export function podActions(
+  kind: 'create pods' | 'delete pods',
+  owner: ApiObject,
+  pods: readonly ApiObject[],
+): readonly PodAction[] {
+  return pods.length === 0 ? [] : [{ kind, owner, pods }];
+}
+
+export function writeActions(owner: ApiObject, writes: readonly Write[]): readonly PodAction[] {
+  return writes.map((write) => ({ kind: 'write', owner, write }));
 }
 
 /**

@@ -3,6 +3,7 @@
  * rollout history` and `undo` read them. (pkg/controller/history, pkg/controller/daemon/update.go) Pure.
  */
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import { isDeleted } from '../../api/objects/object-state.ts';
 import type {
   ControllerRevision,
   DaemonSet,
@@ -65,9 +66,7 @@ export function planOldRevisions(
   hashesInUse: ReadonlySet<string>,
 ): readonly Write[] {
   const { revisionHistoryLimit = 10 } = set.spec ?? {};
-  const unused = old.filter(
-    (one) => !hashesInUse.has(hashOf(one)) && one.metadata.deletionTimestamp === undefined,
-  );
+  const unused = old.filter((one) => !hashesInUse.has(hashOf(one)) && !isDeleted(one));
   const surplus = Math.max(0, old.length - revisionHistoryLimit);
   return unused
     .toReversed()

@@ -1,6 +1,7 @@
 /** Reads Helm's record of an unfinished upgrade. It is loaded only for workloads that Helm has installed. */
 import { gunzipSync } from 'node:zlib';
 import { parse } from 'yaml';
+import { orNull } from '../../../base/or-null.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { hasCondition } from '../../api/objects/object-state.ts';
 import { listAt, objectAt, stringAt, stringsAt } from '../../api/objects/read-path.ts';
@@ -22,15 +23,12 @@ export async function awaitsHelm(
 ): Promise<boolean> {
   for await (const { record, action, hasFailed } of pendingInHelm(client, workload)) {
     const namespace = stringAt(record, 'namespace');
-    const read = (text: string): unknown => {
-      try {
+    const read = (text: string): unknown =>
+      orNull(() => {
         const object = objectAt(parse(text, { logLevel: 'silent', uniqueKeys: false }));
         const metadata = objectAt(object, 'metadata');
         return { ...object, metadata: { ...metadata, namespace: metadata.namespace || namespace } };
-      } catch {
-        return null;
-      }
-    };
+      });
     const hooks = listAt(record, 'hooks').filter(
       (one) => stringsAt(one, 'events').includes(`pre-${action}`) && !hasHelmSeenFail(one, record),
     );
@@ -124,12 +122,10 @@ function fluxNamespaceOf(workload: ApiObject): string {
 }
 
 function unpack(secret: unknown): unknown {
-  try {
+  return orNull(() => {
     const packed = Buffer.from(atob(stringAt(secret, 'data', 'release')), 'base64');
     return JSON.parse(gunzipSync(packed, { maxOutputLength: maxRecordBytes }).toString());
-  } catch {
-    return null;
-  }
+  });
 }
 
 function compareHooks(a: unknown, b: unknown): number {

@@ -58,9 +58,7 @@ export function explainWait(workload: ApiObject, pod: ApiObject, turns: Turns): 
     const { kind, uid } = controllerOf(other) ?? {};
     const isOfDeletedJob = kind === 'Job' && !turns.jobs.some(({ metadata }) => metadata.uid === uid);
     const isPredecessor =
-      isSingle &&
-      other.metadata.deletionTimestamp !== undefined &&
-      turns.workloadOf(other)?.metadata.uid === workload.metadata.uid;
+      isSingle && isDeleted(other) && turns.workloadOf(other)?.metadata.uid === workload.metadata.uid;
     // A pod on a lost node may never end. The volume itself must keep it out, as for any failover.
     if ((isOfDeletedJob || isPredecessor) && turns.isNodeReady(other.spec?.nodeName ?? ''))
       return describeWait(other, claim);

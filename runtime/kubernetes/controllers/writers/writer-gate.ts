@@ -4,7 +4,7 @@
  * local copy.
  */
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { hasCondition } from '../../api/objects/object-state.ts';
+import { hasCondition, isDeleted } from '../../api/objects/object-state.ts';
 import { isStopped } from '../../api/service-commands.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import type { Informers } from '../../client/machinery/informers.ts';
@@ -90,7 +90,7 @@ export class WriterGate {
     const { items } = await manager.list({ ...resources.pods, namespace });
     const obstacles = findObstacles(task, { ...turns, pods: items });
     for (const { pod, workload, claim } of obstacles) {
-      if (pod.metadata.deletionTimestamp !== undefined) continue;
+      if (isDeleted(pod)) continue;
       await perform(clientOf('job-controller'), removalOf(resources.pods, pod));
       const message = `Stopped the pod ${pod.metadata.name}, because ${titleOf(task)} writes to the PVC ${claim}. If both may write at once, give one of them the annotation ${sharingAnnotation}: "true".`;
       void this.#record(workload, { type: 'Normal', reason: 'StoppedForClaim', message });

@@ -2,11 +2,12 @@
  * Checks that a new pod fits this node, by the scheduler's rules. A pod with `spec.nodeName` has bypassed the
  * scheduler. (pkg/kubelet/lifecycle: predicateAdmitHandler) Pure.
  */
+
 import type { Node, Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { tolerates } from '../../controllers/taints/tolerates.ts';
+import { requiredNodes } from '../../controllers/workloads/node-terms.ts';
 import { amountsOf, podRequests } from '../../scheduler/cluster/amounts.ts';
 import type { NodeFacts } from '../../scheduler/cluster/node-facts.ts';
-import { requiredNodes } from '../../scheduler/rules/node-selectors.ts';
-import { tolerates } from '../../scheduler/rules/tolerations.ts';
 import { criticalPriority } from '../container/resources.ts';
 
 export interface Misfit {

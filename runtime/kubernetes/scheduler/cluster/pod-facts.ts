@@ -3,6 +3,7 @@ import type { PodObject } from '../../api/objects/object-bytes.ts';
 import type { Affinity, PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { Labels } from '../../api/selectors/label-selector.ts';
 import { type HostPort, hostPortsOf } from '../../apiserver/kinds/core/pods/host-ports.ts';
+import { controllerOf } from '../../client/machinery/ownership.ts';
 import { claimsOf } from '../../controllers/volumes/plan-protection.ts';
 import { type Amounts, heldRequests } from './amounts.ts';
 
@@ -39,7 +40,7 @@ const estimates: Amounts = new Map([
 
 export function podFacts(object: PodObject): PodFacts {
   const { metadata, spec = { containers: [] } } = object;
-  const owner = metadata?.ownerReferences?.find(({ controller }) => controller === true);
+  const owner = controllerOf(object);
   return {
     uid: metadata?.uid ?? '',
     name: metadata?.name ?? '',

@@ -1,6 +1,6 @@
 /** Applies the pod's node selector, and the required node affinity of the pod and of its profile. Pure. */
 import type { PluginArguments } from '../../../config/scheduler-schema.ts';
-import { namedNodes, requiredNodes } from '../rules/node-selectors.ts';
+import { namedNodes, requiredNodes } from '../../controllers/workloads/node-terms.ts';
 import { type Filter, fits } from './filter.ts';
 
 const isOther = ["node(s) didn't match Pod's node affinity/selector"];

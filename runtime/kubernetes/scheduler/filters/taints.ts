@@ -1,5 +1,6 @@
 /** Keeps pods away from nodes with taints that they do not tolerate, and from cordoned nodes. Pure. */
-import { tolerates } from '../rules/tolerations.ts';
+
+import { tolerates } from '../../controllers/taints/tolerates.ts';
 import { type Filter, fits } from './filter.ts';
 
 export const taints: Filter = {

@@ -5,12 +5,12 @@
 
 import type { PluginArguments } from '../../../config/scheduler-schema.ts';
 import type { TopologySpreadConstraint } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { tolerates } from '../../controllers/taints/tolerates.ts';
+import { requiredNodes } from '../../controllers/workloads/node-terms.ts';
 import type { PodFacts } from '../cluster/pod-facts.ts';
 import type { NodeView } from '../cluster/snapshot.ts';
 import { labelAt } from '../rules/label-rules.ts';
-import { requiredNodes } from '../rules/node-selectors.ts';
 import { type Spread, spreadsOf } from '../rules/spread-constraints.ts';
-import { tolerates } from '../rules/tolerations.ts';
 import { type Filter, fits, type NodeTest } from './filter.ts';
 
 const isUneven = ["node(s) didn't match pod topology spread constraints"];

@@ -5,6 +5,7 @@
  */
 
 import type { ApiObject, ClaimObject } from '../../api/objects/object-bytes.ts';
+import { isDeleted } from '../../api/objects/object-state.ts';
 import { keyOf, splitKey } from '../../client/object-ref.ts';
 import { isExclusiveDisk, isExternal, selectedNodeOf } from '../../controllers/volumes/external-volumes.ts';
 import { noProvisioner, reaches, volumesFor, waitsForPod } from '../../controllers/volumes/find-volume.ts';
@@ -50,8 +51,7 @@ function testGate(cluster: Snapshot, { namespace, labels, spec }: PodFacts, name
 function testClaim(cluster: Snapshot, namespace: string, name: string): NodeTest {
   const claim = cluster.claim(namespace, name);
   if (claim === null) return () => [`persistentvolumeclaim "${name}" not found`];
-  if (claim.metadata.deletionTimestamp !== undefined)
-    return () => [`persistentvolumeclaim "${name}" is being deleted`];
+  if (isDeleted(claim)) return () => [`persistentvolumeclaim "${name}" is being deleted`];
   if (awaitedNodesOf(claim) > 0)
     return () => [`persistentvolumeclaim "${name}" is restored when the other machines have joined`];
   if (isSwitching(claim)) return () => [`persistentvolumeclaim "${name}" is getting a new volume`];

@@ -5,12 +5,13 @@
 
 import { type Clock, timeOf } from '../../../base/clock.ts';
 import type { ApiObject, PodObject } from '../../api/objects/object-bytes.ts';
+import { isDeleted } from '../../api/objects/object-state.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import type { Lister } from '../../client/machinery/object-index.ts';
-import { conditionPatch } from '../../client/machinery/patch-condition.ts';
+import { conditionPatch, podStatusPatch } from '../../client/machinery/patch-condition.ts';
 import type { RecordEvent } from '../../client/machinery/record-events.ts';
-import { refIn, resources } from '../../client/object-ref.ts';
+import { resources } from '../../client/object-ref.ts';
 import { perform, removalOf } from '../../client/writes.ts';
 import { type Choice, explain } from '../choose-node.ts';
 import type { ClusterState } from '../cluster/cluster-state.ts';
@@ -81,11 +82,8 @@ async function removeVictims(
   displaced: readonly PodFacts[],
   { client, tell, clock, pods: lister }: PreemptionOptions,
 ): Promise<void> {
-  const nominate = async (one: ApiObject, name: string | null): Promise<void> => {
-    const ref = { ...refIn(resources.pods, one.metadata), subresource: 'status' };
-    const body = { metadata: { uid: one.metadata.uid }, status: { nominatedNodeName: name } };
-    await perform(client, { kind: 'patch', ref, patch: { kind: 'strategic', body } });
-  };
+  const nominate = (one: ApiObject, nominatedNodeName: string | null) =>
+    perform(client, podStatusPatch(one, { nominatedNodeName }));
   await nominate(pod, nodeName);
   for (const { namespace, name } of displaced) {
     const object = lister.get(namespace, name);
@@ -97,8 +95,7 @@ async function removeVictims(
   await Promise.all(
     pods.map(async ({ namespace, name, uid }) => {
       const victim = lister.get(namespace, name);
-      if (victim === null || victim.metadata.uid !== uid || victim.metadata.deletionTimestamp !== undefined)
-        return;
+      if (victim === null || victim.metadata.uid !== uid || isDeleted(victim)) return;
       await perform(client, conditionPatch(victim, condition, timeOf(clock.wallNow())));
       await perform(client, removalOf(resources.pods, victim));
       const text = `Preempted by pod ${pod.metadata.uid} on node ${nodeName}`;

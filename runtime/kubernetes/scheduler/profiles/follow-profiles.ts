@@ -1,29 +1,22 @@
 /** Keeps the profiles up to date while the cluster's settings change. */
 import { isDeepStrictEqual } from 'node:util';
-import type { Clock } from '../../../base/clock.ts';
 import { repeat } from '../../../base/repeat.ts';
 import type { SchedulerSettings } from '../../../config/scheduler-schema.ts';
+import type { ControllerContext } from '../../client/controller-context.ts';
 import { type Profile, readProfiles } from './read-profiles.ts';
 
-export interface FollowedProfiles {
-  /** The profile for pods with this `spec.schedulerName`; null if the name belongs to another scheduler. */
-  readonly named: (name: string) => Profile | null;
-  /** Reads the settings now, and calls `onChange` if they have changed. */
-  readonly refresh: () => void;
-}
+export type FollowedProfiles = ReturnType<typeof followProfiles>;
 
-export interface ProfilesOptions {
+export interface ProfilesOptions extends Pick<ControllerContext, 'clock' | 'signal'> {
   /** Returns the settings in force. */
   readonly settings: () => SchedulerSettings;
   readonly onChange: () => void;
-  readonly clock: Clock;
-  readonly signal: AbortSignal;
 }
 
 /** The settings are polled at this interval, because this module is not notified of changes. */
 const everyMilliseconds = 2_000;
 
-export function followProfiles({ settings, onChange, clock, signal }: ProfilesOptions): FollowedProfiles {
+export function followProfiles({ settings, onChange, clock, signal }: ProfilesOptions) {
   let known = settings();
   let profiles = readProfiles(known);
   const refresh = (): void => {
@@ -34,5 +27,10 @@ export function followProfiles({ settings, onChange, clock, signal }: ProfilesOp
     onChange();
   };
   void repeat({ clock, signal, everyMilliseconds }, refresh);
-  return { named: (name) => profiles.get(name) ?? null, refresh };
+  return {
+    /** The profile for pods with this `spec.schedulerName`; null if the name belongs to another scheduler. */
+    named: (name: string): Profile | null => profiles.get(name) ?? null,
+    /** Reads the settings now, and calls `onChange` if they have changed. */
+    refresh,
+  };
 }

@@ -1,4 +1,5 @@
 /** Converts the label selectors in objects to the form that the API server's own matching uses. Pure. */
+
 import type { LabelSelector } from '../../api/schemas/generated/types/meta-v1.ts';
 import { requirementOf } from '../../api/selectors/expression.ts';
 import { type Labels, matchesLabels } from '../../api/selectors/label-selector.ts';

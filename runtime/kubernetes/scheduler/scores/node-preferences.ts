@@ -1,7 +1,7 @@
 /** Applies the preferred node affinity of the pod and of its profile, and `PreferNoSchedule` taints. Pure. */
 import type { PluginArguments } from '../../../config/scheduler-schema.ts';
-import { matchTerm } from '../rules/node-selectors.ts';
-import { tolerates } from '../rules/tolerations.ts';
+import { tolerates } from '../../controllers/taints/tolerates.ts';
+import { matchTerm } from '../../controllers/workloads/node-terms.ts';
 import { fewestIsBest, mostIsBest, type Score } from './score.ts';
 
 export function preferredNodes({ addedAffinity }: PluginArguments): Score {
