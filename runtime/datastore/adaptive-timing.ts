@@ -21,13 +21,18 @@ const samplesKept = 64;
 
 export class AdaptiveTiming {
   readonly #options: AdaptiveTimingOptions;
-  readonly #samples: TimingSamples;
+  /** The most recent measurements of the machine and the network. */
+  readonly #lateMilliseconds: number[] = [];
+  readonly #roundTripMilliseconds: number[] = [];
+  /** For each node, the time at which the unanswered heartbeat was sent. */
+  readonly #asked = new Map<NodeId, number>();
+  #lastTick: number;
   #electionTicks: number;
   #ticksUntilDecision = 0;
 
   constructor(options: AdaptiveTimingOptions) {
     this.#options = options;
-    this.#samples = new TimingSamples(options.clock, this.tickMilliseconds);
+    this.#lastTick = options.clock.now();
     this.#electionTicks = Math.max(2, Math.round(options.electionMilliseconds / this.tickMilliseconds));
   }
 
@@ -48,7 +53,9 @@ export class AdaptiveTiming {
 
   /** Counts a tick. Once a second this also recalculates the election timeout. */
   ticked(): void {
-    this.#samples.ticked();
+    const now = this.#options.clock.now();
+    keep(this.#lateMilliseconds, Math.max(0, now - this.#lastTick - this.tickMilliseconds));
+    this.#lastTick = now;
     if (this.#ticksUntilDecision-- > 0) return;
     this.#ticksUntilDecision = Math.ceil(decisionMilliseconds / this.tickMilliseconds);
     this.#electionTicks = decideElectionTicks({
@@ -56,53 +63,9 @@ export class AdaptiveTiming {
       tickMilliseconds: this.tickMilliseconds,
       configuredMilliseconds: this.#options.electionMilliseconds,
       syncMilliseconds: this.#options.syncMilliseconds(),
-      lateMilliseconds: this.#samples.lateMilliseconds,
-      roundTripMilliseconds: this.#samples.roundTripMilliseconds,
+      lateMilliseconds: this.#lateMilliseconds,
+      roundTripMilliseconds: this.#roundTripMilliseconds,
     });
-  }
-
-  sent(message: Message): void {
-    this.#samples.sent(message, this.#patienceMilliseconds());
-  }
-
-  received(message: Message): void {
-    this.#samples.received(message, this.#patienceMilliseconds());
-  }
-
-  /** Answers that take longer than this are not measured, because the other node was probably offline. */
-  #patienceMilliseconds(): number {
-    return 2 * this.#electionTicks * this.tickMilliseconds;
-  }
-}
-
-/** A replica's most recent measurements of its machine and its network, for `election-timing.ts`. */
-class TimingSamples {
-  readonly #clock: StoreClock;
-  readonly #tickMilliseconds: number;
-  readonly #late: number[] = [];
-  readonly #roundTrips: number[] = [];
-  /** For each node, the time at which the unanswered heartbeat was sent. */
-  readonly #asked = new Map<NodeId, number>();
-  #lastTick: number;
-
-  constructor(clock: StoreClock, tickMilliseconds: number) {
-    this.#clock = clock;
-    this.#tickMilliseconds = tickMilliseconds;
-    this.#lastTick = clock.now();
-  }
-
-  get lateMilliseconds(): readonly number[] {
-    return this.#late;
-  }
-
-  get roundTripMilliseconds(): readonly number[] {
-    return this.#roundTrips;
-  }
-
-  ticked(): void {
-    const now = this.#clock.now();
-    keep(this.#late, Math.max(0, now - this.#lastTick - this.#tickMilliseconds));
-    this.#lastTick = now;
   }
 
   /**
@@ -110,18 +73,24 @@ class TimingSamples {
    * unanswered heartbeat that is older than the limit is replaced by the new one, because the node was
    * probably offline.
    */
-  sent(message: Message, limitMilliseconds: number): void {
+  sent(message: Message): void {
     if (message.type !== 'heartbeat') return;
-    const now = this.#clock.now();
-    if (now - (this.#asked.get(message.to) ?? Number.NEGATIVE_INFINITY) > limitMilliseconds)
+    const now = this.#options.clock.now();
+    if (now - (this.#asked.get(message.to) ?? Number.NEGATIVE_INFINITY) > this.#patienceMilliseconds())
       this.#asked.set(message.to, now);
   }
 
-  received(message: Message, limitMilliseconds: number): void {
+  received(message: Message): void {
     if (message.type !== 'heartbeatResponse') return;
-    const milliseconds = this.#clock.now() - (this.#asked.get(message.from) ?? Number.NEGATIVE_INFINITY);
+    const askedAt = this.#asked.get(message.from) ?? Number.NEGATIVE_INFINITY;
+    const milliseconds = this.#options.clock.now() - askedAt;
     this.#asked.delete(message.from);
-    if (milliseconds <= limitMilliseconds) keep(this.#roundTrips, milliseconds);
+    if (milliseconds <= this.#patienceMilliseconds()) keep(this.#roundTripMilliseconds, milliseconds);
+  }
+
+  /** Answers that take longer than this are not measured, because the other node was probably offline. */
+  #patienceMilliseconds(): number {
+    return 2 * this.#electionTicks * this.tickMilliseconds;
   }
 }
 

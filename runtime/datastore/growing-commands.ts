@@ -5,6 +5,7 @@
  */
 import { decodeCommand } from './state-machine/command-codec.ts';
 import type { Operation } from './state-machine/model.ts';
+import { isOwnKey } from './state-machine/own-key-cache.ts';
 import type { StateView } from './state-machine/reading.ts';
 
 /** `keeps`: the command writes, but adds almost nothing. `frees`: it writes no value. */
@@ -38,9 +39,4 @@ function putsIn(operation: Operation): readonly Put[] {
   if (operation.operation === 'put') return [operation];
   if (operation.operation !== 'transaction') return [];
   return [...operation.success, ...operation.failure].flatMap(putsIn);
-}
-
-/** The cluster's own keys begin with a zero byte. Keys of users never do. */
-function isOwnKey(key: Uint8Array): boolean {
-  return key[0] === 0;
 }

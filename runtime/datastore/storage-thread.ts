@@ -4,7 +4,8 @@
  */
 import { createHash } from 'node:crypto';
 import type { MessagePort, Worker } from 'node:worker_threads';
-import { closeSync, createReadStream, fsyncSync, openSync, rmSync, statSync } from '../base/host/files.ts';
+import { openScoped } from '../base/files/scoped-file.ts';
+import { createReadStream, fsyncSync, rmSync, statSync } from '../base/host/files.ts';
 import { JobThread } from '../base/threads/job-thread.ts';
 import { runJobs } from '../base/threads/jobs.ts';
 import { StateView } from './state-machine/reading.ts';
@@ -91,12 +92,8 @@ async function snapshot(stateFile: string, snapshotFile: string): Promise<Snapsh
 }
 
 function syncFile(file: string): void {
-  const handle = openSync(file, 'r+');
-  try {
-    fsyncSync(handle);
-  } finally {
-    closeSync(handle);
-  }
+  using opened = openScoped(file, 'r+');
+  fsyncSync(opened.descriptor);
 }
 
 /** SHA-256 of a file, hexadecimal. */

@@ -11,6 +11,6 @@ import type { Store } from '../../datastore/store.ts';
 export async function openExternalStore({ datastore }: Config): Promise<Store | null> {
   if (datastore.etcd === undefined) return null;
   // The gRPC client is loaded only here, because it needs several megabytes.
-  const { EtcdStore } = await import('../../datastore/etcd/etcd-store.ts');
-  return new EtcdStore({ ...datastore.etcd, dependencies: realDependencies });
+  const { openEtcdStore } = await import('../../datastore/etcd/etcd-store.ts');
+  return openEtcdStore({ ...datastore.etcd, dependencies: realDependencies });
 }

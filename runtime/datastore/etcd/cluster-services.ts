@@ -4,10 +4,9 @@
  */
 import type { StoreMember } from '../store.ts';
 import type { HeaderSource } from './header.ts';
-import { codec } from './messages.ts';
 import { fromHexId } from './numbers.ts';
-import { type UnaryMethod, unary } from './rpc-methods.ts';
-import { GrpcError, grpcCode } from './status.ts';
+import { type NamedMethod, type Service, unary } from './rpc-methods.ts';
+import { type GrpcCode, GrpcError, grpcCode } from './status.ts';
 
 const memberChanges = ['MemberAdd', 'MemberRemove', 'MemberUpdate', 'MemberPromote'];
 const authChanges = [
@@ -29,27 +28,21 @@ const authChanges = [
  */
 export type ClientUrls = (member: StoreMember, isSelf: boolean) => readonly string[];
 
-export function clusterServices(
-  headers: HeaderSource,
-  clientUrls: ClientUrls,
-): readonly (readonly [string, UnaryMethod])[] {
+export function clusterServices(headers: HeaderSource, clientUrls: ClientUrls): Service {
   return [
-    [
-      'Cluster/MemberList',
-      unary(codec('MemberListRequest'), codec('MemberListResponse'), async () => {
-        const status = await headers.refresh();
-        return {
-          header: headers.header(status.revision),
-          members: status.members.map((member) => ({
-            id: fromHexId(member.id),
-            name: member.name,
-            peerUrls: [`https://${member.address}`],
-            clientUrls: clientUrls(member, member.id === status.memberId),
-            isLearner: member.learner,
-          })),
-        };
-      }),
-    ],
+    unary('Cluster/MemberList', 'MemberListRequest', 'MemberListResponse', async () => {
+      const status = await headers.refresh();
+      return {
+        header: headers.header(status.revision),
+        members: status.members.map((member) => ({
+          id: fromHexId(member.id),
+          name: member.name,
+          peerUrls: [`https://${member.address}`],
+          clientUrls: clientUrls(member, member.id === status.memberId),
+          isLearner: member.learner,
+        })),
+      };
+    }),
     ...memberChanges.map((name) =>
       refused(
         `Cluster/${name}`,
@@ -70,41 +63,25 @@ export function clusterServices(
  * Gives the same answers as an etcd without users. These answers tell a client with a name and a password
  * that no login is needed.
  */
-function authAsWithoutUsers(headers: HeaderSource): readonly (readonly [string, UnaryMethod])[] {
-  const failing = (text: string) =>
-    unary(codec('EmptyRequest'), codec('EmptyRequest'), async () => {
-      throw new GrpcError(grpcCode.failedPrecondition, text);
-    });
-  const empty = codec('EmptyRequest');
+function authAsWithoutUsers(headers: HeaderSource): Service {
+  const failing = (name: string, why: string) => refused(name, why, grpcCode.failedPrecondition);
+  const onlyHeader = async () => ({ header: await headers.newest() });
   return [
-    ['Auth/Authenticate', failing('etcdserver: authentication is not enabled')],
-    ['Auth/UserGet', failing('etcdserver: user name not found')],
-    ['Auth/RoleGet', failing('etcdserver: role name not found')],
-    [
-      'Auth/AuthStatus',
-      unary(empty, codec('AuthStatusResponse'), async () => ({
-        header: await headers.newest(),
-        authRevision: 1,
-      })),
-    ],
-    [
-      'Auth/AuthDisable',
-      unary(empty, codec('HeaderResponse'), async () => ({ header: await headers.newest() })),
-    ],
-    [
-      'Auth/UserList',
-      unary(empty, codec('UserListResponse'), async () => ({ header: await headers.newest() })),
-    ],
-    [
-      'Auth/RoleList',
-      unary(empty, codec('RoleListResponse'), async () => ({ header: await headers.newest() })),
-    ],
+    failing('Auth/Authenticate', 'authentication is not enabled'),
+    failing('Auth/UserGet', 'user name not found'),
+    failing('Auth/RoleGet', 'role name not found'),
+    unary('Auth/AuthStatus', 'EmptyRequest', 'AuthStatusResponse', async () => ({
+      header: await headers.newest(),
+      authRevision: 1,
+    })),
+    unary('Auth/AuthDisable', 'EmptyRequest', 'HeaderResponse', onlyHeader),
+    unary('Auth/UserList', 'EmptyRequest', 'UserListResponse', onlyHeader),
+    unary('Auth/RoleList', 'EmptyRequest', 'RoleListResponse', onlyHeader),
   ];
 }
 
-export function refused(path: string, why: string): readonly [string, UnaryMethod] {
-  const refuse = async (): Promise<never> => {
-    throw new GrpcError(grpcCode.unimplemented, `etcdserver: ${why}`);
-  };
-  return [path, unary(codec('EmptyRequest'), codec('EmptyRequest'), refuse)];
+export function refused(name: string, why: string, code: GrpcCode = grpcCode.unimplemented): NamedMethod {
+  return unary(name, 'EmptyRequest', 'EmptyRequest', async () => {
+    throw new GrpcError(code, `etcdserver: ${why}`);
+  });
 }

@@ -1,17 +1,18 @@
 import path from 'node:path';
 import t, { type Test } from 'tap';
 import { until } from '../../testing/until.ts';
+import type { Store } from '../store.ts';
 import { dependencies, shortDirectory } from '../testing/etcd-face.ts';
 import { startEtcd } from '../testing/etcd-process.ts';
 import { compactHistory } from './compact-history.ts';
-import { EtcdStore } from './etcd-store.ts';
+import { openEtcdStore } from './etcd-store.ts';
 import { startEtcdServer } from './server.ts';
 
 t.setTimeout(120_000);
 
-async function openEtcd(t: Test): Promise<EtcdStore> {
+async function openEtcd(t: Test): Promise<Store> {
   const cluster = await startEtcd(shortDirectory(t), 1);
-  const store = new EtcdStore({ endpoints: cluster.endpoints, dependencies });
+  const store = openEtcdStore({ endpoints: cluster.endpoints, dependencies });
   t.teardown(async () => {
     await store.close();
     await cluster.close();
@@ -26,8 +27,8 @@ t.test(
   async (t) => {
     const store = await openEtcd(t as Test);
     const compacted: number[] = [];
-    const watched: EtcdStore = Object.assign(Object.create(store), {
-      transact: (transaction: Parameters<EtcdStore['transact']>[0]) => store.transact(transaction),
+    const watched: Store = Object.assign(Object.create(store), {
+      transact: (transaction: Parameters<Store['transact']>[0]) => store.transact(transaction),
       compact: (revision: number) => {
         compacted.push(revision);
         return store.compact(revision);
@@ -56,7 +57,7 @@ t.test(
 );
 
 t.test(
-  'EtcdStore continues a watch at another endpoint if the server of the watch loses its leader',
+  'openEtcdStore continues a watch at another endpoint if the server of the watch loses its leader',
   async (t) => {
     const store = await openEtcd(t as Test);
     const directory = shortDirectory(t as Test);
@@ -78,7 +79,7 @@ t.test(
       t.teardown(() => server.close());
       endpoints.push(`unix:${socket}`);
     }
-    const client = new EtcdStore({ endpoints, dependencies });
+    const client = openEtcdStore({ endpoints, dependencies });
     t.teardown(() => client.close());
     const seen: number[] = [];
     const started = Promise.withResolvers<void>();

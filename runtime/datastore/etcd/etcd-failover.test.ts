@@ -1,11 +1,11 @@
-/** Tests `EtcdStore` while members of its etcd cluster are killed, and after the store was closed. */
+/** Tests `openEtcdStore` while members of its etcd cluster are killed, and after the store was closed. */
 import t, { type Test } from 'tap';
 import { until } from '../../testing/until.ts';
 import type { Change } from '../state-machine/model.ts';
 import { dependencies, shortDirectory } from '../testing/etcd-face.ts';
 import { startEtcd } from '../testing/etcd-process.ts';
 import { errorOf, makeSubject, text } from '../testing/suite/subject.ts';
-import { EtcdStore } from './etcd-store.ts';
+import { openEtcdStore } from './etcd-store.ts';
 
 t.setTimeout(600_000);
 
@@ -20,8 +20,8 @@ t.test(
       '500',
     ]);
     t.teardown(() => cluster.close());
-    const writer = new EtcdStore({ endpoints: cluster.endpoints, dependencies });
-    const watcher = new EtcdStore({ endpoints: cluster.endpoints, dependencies });
+    const writer = openEtcdStore({ endpoints: cluster.endpoints, dependencies });
+    const watcher = openEtcdStore({ endpoints: cluster.endpoints, dependencies });
     t.teardown(() => Promise.all([writer.close(), watcher.close()]));
     const { put, key, all } = makeSubject(writer, 'f');
     const seen: Change[] = [];
@@ -87,7 +87,7 @@ t.test(
   async (t) => {
     const cluster = await startEtcd(shortDirectory(t as Test), 3);
     t.teardown(() => cluster.close());
-    const store = new EtcdStore({ endpoints: cluster.endpoints, dependencies, limitMilliseconds: 3_000 });
+    const store = openEtcdStore({ endpoints: cluster.endpoints, dependencies, limitMilliseconds: 3_000 });
     t.teardown(() => store.close());
     const { put, get } = makeSubject(store, 'q');
     await put('k', 'v');
@@ -119,7 +119,7 @@ t.test(
   async (t) => {
     const cluster = await startEtcd(shortDirectory(t as Test), 1);
     t.teardown(() => cluster.close());
-    const store = new EtcdStore({ endpoints: cluster.endpoints, dependencies });
+    const store = openEtcdStore({ endpoints: cluster.endpoints, dependencies });
     const { all, put } = makeSubject(store, 'c');
     const started = Promise.withResolvers<void>();
     const handlers = { onStarted: () => started.resolve(), onBatch: () => {} };
@@ -128,6 +128,6 @@ t.test(
     await store.close();
     await watching;
     t.equal((await errorOf(put('x', '')))?.code, 'unavailable');
-    t.throws(() => new EtcdStore({ endpoints: [], dependencies }), /at least one endpoint/);
+    t.throws(() => openEtcdStore({ endpoints: [], dependencies }), /at least one endpoint/);
   },
 );

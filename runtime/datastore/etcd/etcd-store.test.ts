@@ -2,13 +2,13 @@ import t, { type Test } from 'tap';
 import { realClock } from '../clock.ts';
 import { startEtcd } from '../testing/etcd-process.ts';
 import { testStore } from '../testing/store-suite.ts';
-import { EtcdStore } from './etcd-store.ts';
+import { openEtcdStore } from './etcd-store.ts';
 
 t.setTimeout(600_000);
 
-t.test('EtcdStore passes the store suite on a real etcd', { timeout: 300_000 }, async (t) => {
+t.test('openEtcdStore passes the store suite on a real etcd', { timeout: 300_000 }, async (t) => {
   const cluster = await startEtcd(t.testdir(), 1);
-  const store = new EtcdStore({
+  const store = openEtcdStore({
     endpoints: cluster.endpoints,
     dependencies: { clock: realClock, random: Math.random },
   });

@@ -4,7 +4,7 @@
  * accepted too. Pure.
  */
 import { fieldsOf, type MessageName } from './messages.ts';
-import { type Long, toNumber } from './numbers.ts';
+import { type Long, toNumber, toUnsigned } from './numbers.ts';
 import { GrpcError, grpcCode } from './status.ts';
 
 /** The names of enum values, in order of their numbers. */
@@ -127,16 +127,12 @@ function valueToJson(field: string, type: string, value: unknown): unknown {
     case 'int64':
     case 'uint64': {
       const text =
-        type === 'uint64' ? unsigned(value as Long | number) : String(toNumber(value as Long | number));
+        type === 'uint64'
+          ? String(toUnsigned(value as Long | number))
+          : String(toNumber(value as Long | number));
       return text === '0' ? undefined : text;
     }
     default:
       return toJson(type as MessageName, value as Readonly<Record<string, unknown>>);
   }
-}
-
-/** Converts with BigInt, because the ids of members use all 64 bits. */
-function unsigned(value: Long | number): string {
-  if (typeof value === 'number') return String(value);
-  return String((BigInt(value.high >>> 0) << 32n) | BigInt(value.low >>> 0));
 }

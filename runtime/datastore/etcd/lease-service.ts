@@ -4,67 +4,49 @@ import type { HeaderSource } from './header.ts';
 import { codec } from './messages.ts';
 import { type Long, toLeaseId, toNumber } from './numbers.ts';
 import { isOwnKey } from './own-keys.ts';
-import { decodeSafely, type StreamCall, type StreamMethod, type UnaryMethod, unary } from './rpc-methods.ts';
+import { decodeSafely, type Service, type StreamCall, streaming, unary } from './rpc-methods.ts';
 import { etcdText, GrpcError, grpcCode } from './status.ts';
 
 const keepAliveRequests = codec('LeaseIdRequest');
 const keepAliveResponses = codec('LeaseKeepAliveResponse');
 const maxSeconds = 9_000_000_000;
 
-const keepAliveNames = { request: keepAliveRequests.name, response: keepAliveResponses.name };
-
-export function leaseService(
-  store: Store,
-  headers: HeaderSource,
-): readonly (readonly [string, UnaryMethod | StreamMethod])[] {
+export function leaseService(store: Store, headers: HeaderSource): Service {
   return [
-    [
-      'Lease/LeaseGrant',
-      unary(codec('LeaseGrantRequest'), codec('LeaseGrantResponse'), async (request) => {
-        const ttl = toNumber(request.ttl);
-        if (ttl > maxSeconds) throw new GrpcError(grpcCode.outOfRange, etcdText.leaseTooLong);
-        const id = toLeaseId(request.id);
-        if (id === null) throw new GrpcError(grpcCode.invalidArgument, unusableId);
-        // Like etcd, raise a TTL that is below the minimum.
-        const granted = await store.grantLease(id, Math.max(1, ttl));
-        return { header: await headers.newest(), id: granted.id, ttl: granted.seconds };
-      }),
-    ],
-    [
-      'Lease/LeaseRevoke',
-      unary(codec('LeaseIdRequest'), codec('HeaderResponse'), async (request) => {
-        const id = knownId(request.id);
-        if (await holdsOwnKeys(store, id)) throw new GrpcError(grpcCode.notFound, etcdText.leaseNotFound);
-        return { header: headers.header((await store.revokeLease(id)).revision) };
-      }),
-    ],
-    [
-      'Lease/LeaseTimeToLive',
-      unary(codec('LeaseTimeToLiveRequest'), codec('LeaseTimeToLiveResponse'), async (request) => {
-        const header = await headers.newest();
-        const id = toLeaseId(request.id);
-        if (id === null) return { header, id: request.id, ttl: -1 };
-        const info = await store.lease(id, request.keys);
-        return {
-          header,
-          id,
-          ttl: info.remainingSeconds,
-          grantedTtl: info.grantedSeconds,
-          keys: info.keys.filter((key) => !isOwnKey(key)),
-        };
-      }),
-    ],
-    [
-      'Lease/LeaseLeases',
-      unary(codec('EmptyRequest'), codec('LeaseLeasesResponse'), async () => ({
-        header: await headers.newest(),
-        leases: (await store.leases()).map((id) => ({ id })),
-      })),
-    ],
-    [
-      'Lease/LeaseKeepAlive',
-      { kind: 'stream', names: keepAliveNames, handle: (call) => keepAlive(store, headers, call) },
-    ],
+    unary('Lease/LeaseGrant', 'LeaseGrantRequest', 'LeaseGrantResponse', async (request) => {
+      const ttl = toNumber(request.ttl);
+      if (ttl > maxSeconds) throw new GrpcError(grpcCode.outOfRange, etcdText.leaseTooLong);
+      const id = toLeaseId(request.id);
+      if (id === null) throw new GrpcError(grpcCode.invalidArgument, unusableId);
+      // Like etcd, raise a TTL that is below the minimum.
+      const granted = await store.grantLease(id, Math.max(1, ttl));
+      return { header: await headers.newest(), id: granted.id, ttl: granted.seconds };
+    }),
+    unary('Lease/LeaseRevoke', 'LeaseIdRequest', 'HeaderResponse', async (request) => {
+      const id = knownId(request.id);
+      if (await holdsOwnKeys(store, id)) throw new GrpcError(grpcCode.notFound, etcdText.leaseNotFound);
+      return { header: headers.header((await store.revokeLease(id)).revision) };
+    }),
+    unary('Lease/LeaseTimeToLive', 'LeaseTimeToLiveRequest', 'LeaseTimeToLiveResponse', async (request) => {
+      const header = await headers.newest();
+      const id = toLeaseId(request.id);
+      if (id === null) return { header, id: request.id, ttl: -1 };
+      const info = await store.lease(id, request.keys);
+      return {
+        header,
+        id,
+        ttl: info.remainingSeconds,
+        grantedTtl: info.grantedSeconds,
+        keys: info.keys.filter((key) => !isOwnKey(key)),
+      };
+    }),
+    unary('Lease/LeaseLeases', 'EmptyRequest', 'LeaseLeasesResponse', async () => ({
+      header: await headers.newest(),
+      leases: (await store.leases()).map((id) => ({ id })),
+    })),
+    streaming('Lease/LeaseKeepAlive', keepAliveRequests.name, keepAliveResponses.name, (call) =>
+      keepAlive(store, headers, call),
+    ),
   ];
 }
 

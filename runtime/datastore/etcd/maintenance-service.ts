@@ -7,8 +7,7 @@ import { writeEtcdSnapshot } from './etcd-snapshot.ts';
 import type { HeaderSource } from './header.ts';
 import { codec, type Draft } from './messages.ts';
 import { fromHexId, type Long, toNumber } from './numbers.ts';
-import type { StreamCall, StreamMethod, UnaryMethod } from './rpc-methods.ts';
-import { unary } from './rpc-methods.ts';
+import { type Service, type StreamCall, streaming, unary } from './rpc-methods.ts';
 import { GrpcError, grpcCode } from './status.ts';
 
 const snapshotResponses = codec('SnapshotResponse');
@@ -19,63 +18,40 @@ const snapshotResponses = codec('SnapshotResponse');
 export const apiVersion = '3.5.16';
 const nobody: Long = { low: 0, high: 0, unsigned: true };
 
-export function maintenanceService(
-  store: Store,
-  headers: HeaderSource,
-): readonly (readonly [string, UnaryMethod | StreamMethod])[] {
+export function maintenanceService(store: Store, headers: HeaderSource): Service {
   return [
-    [
-      'Maintenance/Status',
-      unary(codec('EmptyRequest'), codec('StatusResponse'), () => describeStatus(headers)),
-    ],
-    [
-      'Maintenance/Alarm',
-      unary(codec('AlarmRequest'), codec('AlarmResponse'), async (request) => {
-        if (request.action === alarmActions.activate) {
-          throw new GrpcError(grpcCode.unimplemented, 'etcdserver: alarms are raised by the store itself');
-        }
-        if (request.action !== alarmActions.deactivate) return await describeAlarms(headers);
-        const before = await describeAlarms(headers);
-        const alarm = alarmOf(request.alarm);
-        await store.disarm(alarm);
-        const { header } = await describeAlarms(headers);
-        return { header, alarms: (before.alarms ?? []).filter((item) => item.alarm === request.alarm) };
-      }),
-    ],
-    [
-      'Maintenance/Defragment',
-      unary(codec('EmptyRequest'), codec('HeaderResponse'), async () => {
-        await store.defragment();
-        return { header: await headers.newest() };
-      }),
-    ],
-    [
-      'Maintenance/Hash',
-      unary(codec('EmptyRequest'), codec('HashResponse'), async () => {
-        const { hash, revision } = await store.hash(0);
-        return { header: headers.header(revision), hash };
-      }),
-    ],
-    [
-      'Maintenance/HashKV',
-      unary(codec('HashKvRequest'), codec('HashKvResponse'), async (request) => {
-        const result = await store.hash(Math.max(0, toNumber(request.revision)));
-        return {
-          header: headers.header(result.revision),
-          hash: result.hash,
-          compactRevision: result.compactedRevision,
-          hashRevision: result.revision,
-        };
-      }),
-    ],
-    [
-      'Maintenance/Snapshot',
-      {
-        kind: 'stream',
-        names: { request: 'EmptyRequest', response: 'SnapshotResponse' },
-        handle: (call) => sendSnapshot(store, headers, call),
-      },
-    ],
+    unary('Maintenance/Status', 'EmptyRequest', 'StatusResponse', () => describeStatus(headers)),
+    unary('Maintenance/Alarm', 'AlarmRequest', 'AlarmResponse', async (request) => {
+      if (request.action === alarmActions.activate) {
+        throw new GrpcError(grpcCode.unimplemented, 'etcdserver: alarms are raised by the store itself');
+      }
+      if (request.action !== alarmActions.deactivate) return await describeAlarms(headers);
+      const before = await describeAlarms(headers);
+      const alarm = alarmOf(request.alarm);
+      await store.disarm(alarm);
+      const { header } = await describeAlarms(headers);
+      return { header, alarms: (before.alarms ?? []).filter((item) => item.alarm === request.alarm) };
+    }),
+    unary('Maintenance/Defragment', 'EmptyRequest', 'HeaderResponse', async () => {
+      await store.defragment();
+      return { header: await headers.newest() };
+    }),
+    unary('Maintenance/Hash', 'EmptyRequest', 'HashResponse', async () => {
+      const { hash, revision } = await store.hash(0);
+      return { header: headers.header(revision), hash };
+    }),
+    unary('Maintenance/HashKV', 'HashKvRequest', 'HashKvResponse', async (request) => {
+      const result = await store.hash(Math.max(0, toNumber(request.revision)));
+      return {
+        header: headers.header(result.revision),
+        hash: result.hash,
+        compactRevision: result.compactedRevision,
+        hashRevision: result.revision,
+      };
+    }),
+    streaming('Maintenance/Snapshot', 'EmptyRequest', 'SnapshotResponse', (call) =>
+      sendSnapshot(store, headers, call),
+    ),
     refused('Maintenance/MoveLeader', 'leadership moves by itself when the leader stops'),
     refused('Maintenance/Downgrade', 'versions change with the image; there is nothing to downgrade here'),
   ];

@@ -38,12 +38,13 @@ function exactOrBeyond(value: Long): number {
 }
 
 export function toHexId(value: Long | number): string {
-  const bits = typeof value === 'number' ? BigInt(value) : (BigInt(value.high >>> 0) << 32n) | lowBits(value);
-  return bits.toString(16).padStart(16, '0');
+  return toUnsigned(value).toString(16).padStart(16, '0');
 }
 
-function lowBits(value: Long): bigint {
-  return BigInt(value.low >>> 0);
+/** Converts to a BigInt, because the ids of members use all 64 bits. */
+export function toUnsigned(value: Long | number): bigint {
+  if (typeof value === 'number') return BigInt(value);
+  return (BigInt(value.high >>> 0) << 32n) | BigInt(value.low >>> 0);
 }
 
 /** @throws RangeError if the id is not 16 hexadecimal digits. */

@@ -2,6 +2,7 @@
 import { createServer, type Server } from 'node:http';
 import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import type { Socket } from 'node:net';
+import type { Writable } from 'node:stream';
 import type { AnswerPlainly, PlainAnswer } from './http-routes.ts';
 
 /** Creates an HTTP/1.1 server that does not listen: another server passes connections to it. */
@@ -37,14 +38,7 @@ export function servePlainStream(
     .catch(() => stream.destroy());
 }
 
-interface Target {
-  readonly destroyed: boolean;
-  write(text: string): boolean;
-  end(text?: string): unknown;
-  once(event: 'drain' | 'close', listener: () => void): unknown;
-}
-
-async function write(target: Target, { body }: PlainAnswer): Promise<void> {
+async function write(target: Writable, { body }: PlainAnswer): Promise<void> {
   if (typeof body === 'string') {
     target.end(body);
     return;

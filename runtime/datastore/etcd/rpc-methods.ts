@@ -1,5 +1,5 @@
 /** The types of the gRPC methods that a server offers. */
-import type { Codec, Draft, Message, MessageName } from './messages.ts';
+import { codec, type Draft, type Message, type MessageName } from './messages.ts';
 import { GrpcError, grpcCode } from './status.ts';
 
 /** Names of the request and response messages, for clients that use JSON. */
@@ -41,13 +41,28 @@ export interface StreamCall {
 
 export type Methods = ReadonlyMap<string, UnaryMethod | StreamMethod>;
 
+/** A method with its name, such as `KV/Put`. */
+export type NamedMethod = readonly [name: string, method: UnaryMethod | StreamMethod];
+
+export type Service = readonly NamedMethod[];
+
 export function unary<Q extends MessageName, R extends MessageName>(
-  request: Codec<Q>,
-  response: Codec<R>,
+  name: string,
+  request: Q,
+  response: R,
   handle: (request: Message<Q>) => Promise<Draft<R>>,
-): UnaryMethod {
-  const names = { request: request.name, response: response.name };
-  return { kind: 'unary', names, decode: request.decode, encodeFramed: response.encodeFramed, handle };
+): NamedMethod {
+  const coding = { decode: codec(request).decode, encodeFramed: codec(response).encodeFramed };
+  return [name, { kind: 'unary', names: { request, response }, ...coding, handle }];
+}
+
+export function streaming(
+  name: string,
+  request: MessageName,
+  response: MessageName,
+  handle: StreamMethod['handle'],
+): NamedMethod {
+  return [name, { kind: 'stream', names: { request, response }, handle }];
 }
 
 export function decodeSafely<T>(decode: (bytes: Uint8Array) => T, bytes: Uint8Array): T {

@@ -4,17 +4,17 @@ import { dependencies, shortDirectory, startFace } from '../testing/etcd-face.ts
 import { testEtcdctl } from '../testing/etcdctl-transcript.ts';
 import { openSoloStore } from '../testing/solo-store.ts';
 import { testStore } from '../testing/store-suite.ts';
-import { EtcdStore } from './etcd-store.ts';
+import { openEtcdStore } from './etcd-store.ts';
 import { startEtcdServer } from './server.ts';
 
 t.setTimeout(600_000);
 
 t.test(
-  'the etcd API passes the store suite with `EtcdStore` as its client',
+  'the etcd API passes the store suite with `openEtcdStore` as its client',
   { timeout: 300_000 },
   async (t) => {
     const face = await startFace(t as Test);
-    const through = new EtcdStore({ endpoints: [face.endpoint], dependencies });
+    const through = openEtcdStore({ endpoints: [face.endpoint], dependencies });
     t.teardown(() => through.close());
     testStore(t as Test, through);
   },

@@ -2,6 +2,8 @@
  * Serves the etcd v3 API of any store: on a unix socket for processes that may open it, and optionally on a
  * TLS port for clients with a certificate. `etcdctl` and an unmodified kube-apiserver work with it.
  */
+
+import { once } from 'node:events';
 import { chmod, mkdir, readFile, rm } from 'node:fs/promises';
 import {
   createSecureServer,
@@ -234,18 +236,8 @@ class Listener {
     });
   }
 
-  listen(where: { path: string } | { port: number; host?: string }): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.#server.once('error', reject);
-      this.#server.listen(where, () => {
-        this.#server.off('error', reject);
-        this.#startPings();
-        resolve();
-      });
-    });
-  }
-
-  #startPings(): void {
+  async listen(where: { path: string } | { port: number; host?: string }): Promise<void> {
+    await once(this.#server.listen(where), 'listening');
     const silent = new WeakSet<ServerHttp2Session>();
     this.#stopPings = this.#clock.every(pingMilliseconds, () => {
       for (const session of this.#sessions) ping(session, silent);

@@ -42,7 +42,6 @@ export const etcdText = {
   valueProvided: 'etcdserver: value is provided',
   leaseProvided: 'etcdserver: lease is provided',
   tooManyOperations: 'etcdserver: too many operations in txn request',
-  duplicateKey: 'etcdserver: duplicate key given in txn request',
   compacted: 'etcdserver: mvcc: required revision has been compacted',
   future: 'etcdserver: mvcc: required revision is a future revision',
   noSpace: 'etcdserver: mvcc: database space exceeded',

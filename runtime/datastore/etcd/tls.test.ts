@@ -1,4 +1,4 @@
-/** Tests client certificates: on the etcd API's TLS port, and in `EtcdStore` as a client. */
+/** Tests client certificates: on the etcd API's TLS port, and in `openEtcdStore` as a client. */
 import { readFileSync } from 'node:fs';
 import https from 'node:https';
 import path from 'node:path';
@@ -8,7 +8,7 @@ import { dependencies, shortDirectory } from '../testing/etcd-face.ts';
 import { startEtcd } from '../testing/etcd-process.ts';
 import { openSoloStore } from '../testing/solo-store.ts';
 import { errorOf, makeSubject } from '../testing/suite/subject.ts';
-import { EtcdStore } from './etcd-store.ts';
+import { openEtcdStore } from './etcd-store.ts';
 import { startEtcdServer } from './server.ts';
 
 t.setTimeout(600_000);
@@ -22,7 +22,7 @@ t.test('startEtcdServer serves only clients with a certificate of its CA', async
   const server = await startEtcdServer({ store, socket, port: 0, address: '127.0.0.1', tls });
   t.teardown(() => server.close());
   const through = (endpoint: string, files?: typeof tls) => {
-    const client = new EtcdStore({
+    const client = openEtcdStore({
       endpoints: [endpoint],
       tls: files,
       dependencies,
@@ -60,7 +60,7 @@ t.test('startEtcdServer serves only clients with a certificate of its CA', async
 });
 
 t.test(
-  'EtcdStore connects with its certificate to an etcd that requires one, and fails without it',
+  'openEtcdStore connects with its certificate to an etcd that requires one, and fails without it',
   async (t) => {
     const directory = shortDirectory(t as Test);
     const authority = await Authority.make(directory, 'ca');
@@ -76,12 +76,12 @@ t.test(
     ]);
     t.teardown(() => cluster.close());
     const { endpoints } = cluster;
-    const store = new EtcdStore({ endpoints, tls: await authority.issue('client'), dependencies });
+    const store = openEtcdStore({ endpoints, tls: await authority.issue('client'), dependencies });
     t.teardown(() => store.close());
     const { put, get } = makeSubject(store, 'tls');
     await put('k', 'v');
     t.ok(await get('k'));
-    const bare = new EtcdStore({ endpoints, dependencies, limitMilliseconds: 1_000 });
+    const bare = openEtcdStore({ endpoints, dependencies, limitMilliseconds: 1_000 });
     t.teardown(() => bare.close());
     t.equal((await errorOf(makeSubject(bare, 'tls').get('k')))?.code, 'unavailable');
   },

@@ -1,6 +1,6 @@
 /**
  * Converts etcd's messages to our model: the requests that our server receives, and the responses that an
- * etcd sends to `EtcdStore`. Requests are validated by etcd's rules, and refused with etcd's error texts.
+ * etcd sends to `etcd-store.ts`. Requests are validated by etcd's rules, and refused with etcd's error texts.
  * Unlike etcd, this module also refuses comparisons with an unknown relation or target. A negative `limit` or
  * `revision` of a range request counts as 0, as in etcd.
  */

@@ -10,7 +10,7 @@ import type { HeaderSource } from './header.ts';
 import { codec, type Draft, type Message } from './messages.ts';
 import { toNumber } from './numbers.ts';
 import { hideOwnKeys, isEmptyRange } from './own-keys.ts';
-import { decodeSafely, type StreamCall, type StreamMethod } from './rpc-methods.ts';
+import { decodeSafely, type Service, type StreamCall, streaming } from './rpc-methods.ts';
 import { etcdText } from './status.ts';
 import { keyRangeTo } from './to-model.ts';
 import { encodeEvent, isFiltered, splitBySize } from './watch-events.ts';
@@ -38,15 +38,9 @@ interface Watch {
   through: () => number;
 }
 
-export function watchService(
-  store: Store,
-  headers: HeaderSource,
-  clock: StoreClock,
-): readonly (readonly [string, StreamMethod])[] {
+export function watchService(store: Store, headers: HeaderSource, clock: StoreClock): Service {
   const handle = (call: StreamCall): Promise<void> => new WatchStream(store, headers, clock, call).run();
-  return [
-    ['Watch/Watch', { kind: 'stream', names: { request: requests.name, response: responses.name }, handle }],
-  ];
+  return [streaming('Watch/Watch', requests.name, responses.name, handle)];
 }
 
 class WatchStream {

@@ -5,8 +5,7 @@
  */
 import { crc32 } from 'node:zlib';
 import type { StateView } from './reading.ts';
-import { firstId, revisionOf } from './revision-ids.ts';
-import type { Reader } from './tables.ts';
+import { firstId, type Reader, revisionOf } from './tables.ts';
 
 interface Row {
   readonly id: number;

@@ -5,7 +5,7 @@
  */
 import type Database from 'better-sqlite3';
 import type { KeyValue } from './model.ts';
-import { revisionOf } from './revision-ids.ts';
+import { revisionOf } from './tables.ts';
 
 type Lists = readonly [string, string, string, string, string, string];
 type JoinedRow = readonly [bytes: Uint8Array | null, ...lists: Lists];

@@ -1,8 +1,7 @@
 import t from 'tap';
 import { fc } from '../../testing/fast-check.ts';
 import { RangeReader } from './range-reading.ts';
-import { firstId } from './revision-ids.ts';
-import { openForWriting } from './tables.ts';
+import { firstId, openForWriting } from './tables.ts';
 import type { TextSearch } from './text-search.ts';
 
 /** A reader over keys that were written in the given order, each exactly once and with its own revision. */

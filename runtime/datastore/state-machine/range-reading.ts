@@ -2,7 +2,7 @@
 import type Database from 'better-sqlite3';
 import { JoinedRows, maxPageBytes, type VersionRow } from './joined-rows.ts';
 import { after, type KeyRange, type KeyValue } from './model.ts';
-import { firstId, revisionOf } from './revision-ids.ts';
+import { firstId, revisionOf } from './tables.ts';
 import { matchesSearch, patternsOf, type TextSearch } from './text-search.ts';
 
 export interface Rows {

@@ -11,7 +11,7 @@ import { NewestVersions } from './newest-versions.ts';
 import { isOwnKey, OwnKeyCache } from './own-key-cache.ts';
 import { RangeReader } from './range-reading.ts';
 import { RecentChanges } from './recent-changes.ts';
-import { firstId, revisionOf } from './revision-ids.ts';
+import { firstId, revisionOf } from './tables.ts';
 import type { TextSearch } from './text-search.ts';
 
 /** A part of a range at one revision. It is small, so that reading it does not block other work. */

@@ -6,8 +6,7 @@
 import type { Configuration } from '../../raft/types.ts';
 import { prefixEnd } from './model.ts';
 import { StateView } from './reading.ts';
-import { firstId } from './revision-ids.ts';
-import { asStateError, openForReading, openForWriting, type Writer } from './tables.ts';
+import { asStateError, firstId, openForReading, openForWriting, type Writer } from './tables.ts';
 
 /**
  * The newest revision is increased by this much. Clients may have seen revisions that this state does not

@@ -4,8 +4,7 @@
  * not change the result of any read.
  */
 import type { StateView } from './reading.ts';
-import { firstId, revisionOf } from './revision-ids.ts';
-import type { Writer } from './tables.ts';
+import { firstId, revisionOf, type Writer } from './tables.ts';
 
 export class Sweeper {
   readonly #view: StateView;

@@ -145,3 +145,12 @@ export function serializeState(connection: Reader): Buffer {
   // Bytes 18 and 19 of the header say that the database has a write-ahead log, but a copy has none.
   return connection.serialize().fill(1, 18, 20);
 }
+
+/** The id of the first change of a revision. */
+export function firstId(revision: number): number {
+  return revision * maxChangesInARevision;
+}
+
+export function revisionOf(id: number): number {
+  return Math.floor(id / maxChangesInARevision);
+}

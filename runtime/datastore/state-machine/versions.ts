@@ -5,8 +5,7 @@
  */
 import { changeOf, type KeyValue, noBytes, type PutOperation } from './model.ts';
 import type { StateView } from './reading.ts';
-import { firstId, revisionOf } from './revision-ids.ts';
-import { maxChangesInARevision, type Writer } from './tables.ts';
+import { firstId, maxChangesInARevision, revisionOf, type Writer } from './tables.ts';
 
 type Present = Pick<KeyValue, 'createRevision' | 'version' | 'lease'>;
 

@@ -7,8 +7,9 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { Test } from 'tap';
 import { realClock } from '../clock.ts';
-import { EtcdStore } from '../etcd/etcd-store.ts';
+import { openEtcdStore } from '../etcd/etcd-store.ts';
 import { startEtcdServer } from '../etcd/server.ts';
+import type { Store } from '../store.ts';
 import { startEtcd } from './etcd-process.ts';
 
 export const dependencies = { clock: realClock, random: Math.random };
@@ -18,7 +19,7 @@ export interface Face {
   /** The socket's address as clients write it. */
   readonly endpoint: string;
   /** The store behind the API. */
-  readonly store: EtcdStore;
+  readonly store: Store;
 }
 
 /** Creates a directory whose path is short enough for unix sockets. It is deleted at the end of the test. */
@@ -32,7 +33,7 @@ export async function startFace(t: Test): Promise<Face> {
   const directory = shortDirectory(t);
   const cluster = await startEtcd(directory, 1);
   t.teardown(() => cluster.close());
-  const store = new EtcdStore({ endpoints: cluster.endpoints, dependencies });
+  const store = openEtcdStore({ endpoints: cluster.endpoints, dependencies });
   t.teardown(() => store.close());
   const socket = path.join(directory, 'run/etcd.sock');
   const server = await startEtcdServer({ store, socket });

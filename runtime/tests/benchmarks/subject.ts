@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { realClock } from '../../datastore/clock.ts';
-import { EtcdStore } from '../../datastore/etcd/etcd-store.ts';
+import { openEtcdStore } from '../../datastore/etcd/etcd-store.ts';
 import type { StoreStatus } from '../../datastore/store.ts';
 
 export interface Member {
@@ -25,7 +25,7 @@ const waitLimitMilliseconds = 60_000;
 
 /** Asks one member for its status. Rejects if the member does not answer within two seconds. */
 export async function statusOf(member: Member): Promise<StoreStatus> {
-  const store = new EtcdStore({
+  const store = openEtcdStore({
     endpoints: [member.endpoint],
     dependencies: { clock: realClock, random: Math.random },
     limitMilliseconds: 2_000,

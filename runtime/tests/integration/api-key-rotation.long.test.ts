@@ -6,7 +6,7 @@ import path from 'node:path';
 import t, { type Test } from 'tap';
 import type { ApiKeysAnswer } from '../../admin/protocol.ts';
 import { realClock } from '../../datastore/clock.ts';
-import { EtcdStore } from '../../datastore/etcd/etcd-store.ts';
+import { openEtcdStore } from '../../datastore/etcd/etcd-store.ts';
 import { trivetAt } from '../../testing/commands.ts';
 import { until } from '../../testing/until.ts';
 import { makeOperator } from './testing/kubectl.ts';
@@ -18,7 +18,7 @@ t.setTimeout(600_000);
 /** Returns a function that reads the id of the key that encrypts each Secret of the default namespace. */
 async function keysInUse(t: Test, node: TestNode): Promise<() => Promise<Record<string, string>>> {
   const dependencies = { clock: realClock, random: Math.random };
-  const store = new EtcdStore({ endpoints: [`unix:${node.etcdSocket}`], dependencies });
+  const store = openEtcdStore({ endpoints: [`unix:${node.etcdSocket}`], dependencies });
   t.teardown(() => store.close());
   return async () => {
     const [key, end] = ['/registry/secrets/default/', '/registry/secrets/default0'].map(Buffer.from);

@@ -6,7 +6,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
 import { realClock } from '../../datastore/clock.ts';
-import { EtcdStore } from '../../datastore/etcd/etcd-store.ts';
+import { openEtcdStore } from '../../datastore/etcd/etcd-store.ts';
+import type { Store } from '../../datastore/store.ts';
 import { until } from '../../testing/until.ts';
 import { makeOperator } from './testing/kubectl.ts';
 import { makeNodes, type TestNode, untilHighlyAvailable } from './testing/test-cluster.ts';
@@ -18,9 +19,9 @@ const inBase64 = Buffer.from(password).toString('base64');
 const key = (name: string): Uint8Array => Buffer.from(`/registry/secrets/default/${name}`);
 
 /** Connects to etcd's API, which returns the stored values without decrypting them. */
-function rawStore(t: Test, node: TestNode): EtcdStore {
+function rawStore(t: Test, node: TestNode): Store {
   const dependencies = { clock: realClock, random: Math.random };
-  const store = new EtcdStore({ endpoints: [`unix:${node.etcdSocket}`], dependencies });
+  const store = openEtcdStore({ endpoints: [`unix:${node.etcdSocket}`], dependencies });
   t.teardown(() => store.close());
   return store;
 }

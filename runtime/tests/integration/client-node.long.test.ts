@@ -16,7 +16,7 @@ import {
 import t from 'tap';
 import { untilLeading } from '../../admin/testing/cluster-waits.ts';
 import { realClock } from '../../datastore/clock.ts';
-import { EtcdStore } from '../../datastore/etcd/etcd-store.ts';
+import { openEtcdStore } from '../../datastore/etcd/etcd-store.ts';
 import { until } from '../../testing/until.ts';
 import { makeOperator } from './testing/kubectl.ts';
 import { loopbackCluster, makeNodes, type TestNode, untilHighlyAvailable } from './testing/test-cluster.ts';
@@ -317,7 +317,7 @@ await t.test('an informer lists objects again if the events that it missed were 
     { namespace, name: 'changes', body: { data: { v: '2' } } },
     patchAs(PatchStrategy.MergePatch),
   );
-  const store = new EtcdStore({
+  const store = openEtcdStore({
     endpoints: [`unix:${second.etcdSocket}`],
     dependencies: { clock: realClock, random: Math.random },
   });

@@ -5,7 +5,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import t, { type Test } from 'tap';
 import { realClock } from '../../datastore/clock.ts';
-import { EtcdStore } from '../../datastore/etcd/etcd-store.ts';
+import { openEtcdStore } from '../../datastore/etcd/etcd-store.ts';
 import { startEtcd } from '../../datastore/testing/etcd-process.ts';
 import { testEtcdctl } from '../../datastore/testing/etcdctl-transcript.ts';
 import { testStore } from '../../datastore/testing/store-suite.ts';
@@ -32,7 +32,7 @@ t.test(
   { timeout: 300_000 },
   async (t) => {
     const node = await startFollower(t as Test);
-    const store = new EtcdStore({
+    const store = openEtcdStore({
       endpoints: [`unix:${node.etcdSocket}`],
       dependencies: { clock: realClock, random: Math.random },
     });
@@ -62,8 +62,8 @@ t.test(
     await node.put('greeting', 'hello');
     t.equal(await node.get('greeting'), 'hello');
     const dependencies = { clock: realClock, random: Math.random };
-    const direct = new EtcdStore({ endpoints: external.endpoints, dependencies });
-    const through = new EtcdStore({ endpoints: [`unix:${node.etcdSocket}`], dependencies });
+    const direct = openEtcdStore({ endpoints: external.endpoints, dependencies });
+    const through = openEtcdStore({ endpoints: [`unix:${node.etcdSocket}`], dependencies });
     t.teardown(() => Promise.all([direct.close(), through.close()]));
     for (const store of [direct, through]) {
       const { items } = await store.range({ key: Buffer.from('greeting') });

@@ -4,7 +4,7 @@ import { version } from '../../base/version.ts';
 import { kubernetesFeature } from '../../cluster/kubernetes-version/version-record.ts';
 import { knownFeatures, leaderLeases } from '../../cluster/members/features.ts';
 import { realClock } from '../../datastore/clock.ts';
-import { EtcdStore } from '../../datastore/etcd/etcd-store.ts';
+import { openEtcdStore } from '../../datastore/etcd/etcd-store.ts';
 import type { Store } from '../../datastore/store.ts';
 import { etcdctl } from '../../datastore/testing/etcdctl.ts';
 import { until } from '../../testing/until.ts';
@@ -99,7 +99,7 @@ t.test('members of the previous release can be upgraded and downgraded while cli
   for (const node of nodes) node.start();
   await untilHighlyAvailable(nodes);
   await untilUpdatable(nodes);
-  const store = new EtcdStore({
+  const store = openEtcdStore({
     endpoints: nodes.map((node) => `unix:${node.etcdSocket}`),
     dependencies: { clock: realClock, random: Math.random },
   });

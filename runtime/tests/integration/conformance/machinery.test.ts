@@ -4,7 +4,7 @@
  */
 import t, { type Test } from 'tap';
 import { realClock } from '../../../datastore/clock.ts';
-import { EtcdStore } from '../../../datastore/etcd/etcd-store.ts';
+import { openEtcdStore } from '../../../datastore/etcd/etcd-store.ts';
 import { until } from '../../../testing/until.ts';
 import { type Json, openCluster } from './testing/open-cluster.ts';
 
@@ -108,7 +108,7 @@ await t.test(
     const made = await ask('POST', '/api/v1/namespaces/chunking/configmaps', {
       body: { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'later' } },
     });
-    const store = new EtcdStore({
+    const store = openEtcdStore({
       endpoints: [`unix:${node.etcdSocket}`],
       dependencies: { clock: realClock, random: Math.random },
     });
