@@ -1,13 +1,9 @@
 /** The kernel's random ID of this boot. */
-import { readFileSync } from './host/files.ts';
+import { readOrEmpty } from './files/optional-files.ts';
 
 export const bootIdFile = '/proc/sys/kernel/random/boot_id';
 
 /** Returns a UUID, or '' if the system does not provide one. */
 export function readBootId(): string {
-  try {
-    return readFileSync(bootIdFile, 'utf8').trim();
-  } catch {
-    return '';
-  }
+  return readOrEmpty(bootIdFile).trim();
 }

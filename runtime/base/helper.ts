@@ -10,6 +10,7 @@ import { addAbortSignal } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { connect } from './host/sockets.ts';
 import { timeoutSignal } from './host/time.ts';
+import { orNull } from './or-null.ts';
 
 /**
  * An operation of the helper. Paths are absolute. Unless the operation says otherwise, they must be below the
@@ -291,9 +292,5 @@ function requireSuccess(request: { readonly operation: string }, answer: string)
 
 /** Returns null if the answer is incomplete. */
 function readAnswer(text: string): Answer | null {
-  try {
-    return JSON.parse(text) as Answer;
-  } catch {
-    return null;
-  }
+  return orNull(() => JSON.parse(text) as Answer);
 }

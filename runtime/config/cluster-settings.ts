@@ -4,6 +4,7 @@
  */
 
 import type * as z from 'zod';
+import { orNull } from '../base/or-null.ts';
 import { type AddonName, addonSettings, isAddonName } from './addons/list.ts';
 import { knownSettings } from './addons/schema.ts';
 import { oidcSchema } from './api-authentication-schema.ts';
@@ -117,12 +118,8 @@ export function joinParts(textOf: (part: SettingsPart) => string): Settings {
 /** Returns null if the text is not a map of settings. */
 export function parseSettings(text: string, part: SettingsPart = 'settings'): Settings | null {
   if (text.length > maxPartCharacters[part]) return null;
-  try {
-    const value: unknown = JSON.parse(text);
-    return typeof value === 'object' && value !== null && !Array.isArray(value) ? { ...value } : null;
-  } catch {
-    return null;
-  }
+  const value: unknown = orNull(() => JSON.parse(text));
+  return typeof value === 'object' && value !== null && !Array.isArray(value) ? { ...value } : null;
 }
 
 /** Sorts the settings by name, so that equal settings have equal texts. */

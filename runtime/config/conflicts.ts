@@ -7,6 +7,7 @@ import type * as z from 'zod';
 import { overlap, readAddressRange } from '../base/cluster-network.ts';
 import { isInRange } from '../base/ip-address.ts';
 import { explainEndedKubernetes } from '../base/kubernetes-version.ts';
+import { orNull } from '../base/or-null.ts';
 import { poolOf } from './addons/address-pool.ts';
 import type { partialConfigSchema } from './schema.ts';
 import type { FieldPath } from './yaml-faults.ts';
@@ -79,15 +80,9 @@ function clusterConflicts({ cluster }: PartialConfig): Conflict[] {
  * The signature is checked elsewhere.
  */
 function clusterOfVoucher(voucher: string): string | null {
-  try {
-    const payload: unknown = JSON.parse(
-      Buffer.from(voucher.split('.')[1] ?? '', 'base64url').toString('utf8'),
-    );
-    const cluster = (payload as { readonly cluster?: unknown } | null)?.cluster;
-    return typeof cluster === 'string' && /^[a-z0-9-]{1,63}$/.test(cluster) ? cluster : null;
-  } catch {
-    return null;
-  }
+  const payload = Buffer.from(voucher.split('.')[1] ?? '', 'base64url').toString('utf8');
+  const cluster: unknown = orNull(() => JSON.parse(payload))?.cluster;
+  return typeof cluster === 'string' && /^[a-z0-9-]{1,63}$/.test(cluster) ? cluster : null;
 }
 
 function floatingConflicts({ cluster, addons }: PartialConfig): Conflict[] {

@@ -123,19 +123,8 @@ export function readImageConfig(
   const open = parseCheckedYaml(text, file, openMemberSchema, noMap, {}, 'ignored');
   const schema = needsNoSecret(open.value) ? openMemberSchema : openSchema;
   const { value, written, own, ignored, lineOf } = parseCheckedYaml(text, file, schema, noMap, {}, 'ignored');
-  const layer: Layer = {
-    name: 'image',
-    title: 'The configuration of the image',
-    place: file,
-    serves: 'now',
-    problem: null,
-    note: null,
-    remarks: ignored.map(describeIgnored),
-    keep: undefined,
-    isWithdrawn: false,
-    own,
-    lineOf,
-  };
+  const source = { name: 'image', title: 'The configuration of the image', place: file } as const;
+  const layer = describe(source, { serves: 'now', remarks: ignored.map(describeIgnored), own, lineOf });
   return { ...decide(value, [layer]), written, schema };
 }
 
@@ -187,19 +176,11 @@ export function withTags(stacked: StackedConfig, tags: Tags, note: string | null
   };
   const other = `the tag ${tagNames.cluster} names the cluster "${tags.cluster}", but the configuration names another one: the peers in ${tagNames.peers} are not used`;
   const problems = [...tags.problems, ...(isOther ? [other] : [])];
-  const layer: Layer = {
-    name: 'tags',
-    title: 'The configuration from the tags of this machine',
-    place: tags.place,
-    serves: note === null ? 'now' : 'kept',
-    note,
-    remarks: [],
-    isWithdrawn: false,
-    keep: undefined,
-    own,
-    lineOf: () => 0,
-    problem: problems.length === 0 ? null : problems.join('; '),
-  };
+  const title = 'The configuration from the tags of this machine';
+  const layer = describe(
+    { name: 'tags', title, place: tags.place },
+    { serves: note === null ? 'now' : 'kept', note, own, lineOf: () => 0, problem: joined(problems) },
+  );
   const [image, ...over] = stacked.layers;
   const isSaid = (section: string, field: string): boolean =>
     over.some((each) => Object.hasOwn((each.own[section] ?? {}) as object, field));
@@ -240,21 +221,17 @@ export function withSettings(stacked: StackedConfig, settings: Settings | null):
   const layers = stacked.layers.filter(({ name }) => name !== 'cluster');
   if (settings === null || !isComplete(base)) return { ...stacked, config: base, settings: null, layers };
   const { tree, problems } = validateSettings(settings);
-  const layer: Layer = {
-    name: 'cluster',
-    title: "The configuration from the cluster's settings",
-    place: 'the cluster (trivet config settings)',
-    serves: 'now',
-    note: null,
-    problem: problems.length === 0 ? null : problems.join('; '),
-    remarks: [],
-    isWithdrawn: false,
-    // `settings-keeper.ts` saves the settings.
-    keep: undefined,
-    own: tree,
-    lineOf: () => 0,
-  };
+  const title = "The configuration from the cluster's settings";
+  // The layer has nothing to keep, because `settings-keeper.ts` saves the settings.
+  const layer = describe(
+    { name: 'cluster', title, place: 'the cluster (trivet config settings)' },
+    { serves: 'now', own: tree, lineOf: () => 0, problem: joined(problems) },
+  );
   return { ...stacked, config: overlaySettings(base, settings), settings, layers: [...layers, layer] };
+}
+
+function joined(problems: readonly string[]): string | null {
+  return problems.length === 0 ? null : problems.join('; ');
 }
 
 function putSource(below: Below, source: ObservedSource): { put: Put | null; layer: Layer } {
@@ -286,7 +263,8 @@ function withoutText(source: ObservedSource, why: Partial<Layer>): ReturnType<ty
   return { put: null, layer: describe(source, why) };
 }
 
-function describe({ name, title, place, remarks = [] }: ObservedSource, more: Partial<Layer>): Layer {
+function describe(source: Omit<ObservedSource, 'sight' | 'kept'>, more: Partial<Layer>): Layer {
+  const { name, title, place, remarks = [] } = source;
   const nothing = { serves: 'nothing', problem: null, note: null, keep: undefined, own: {} } as const;
   return {
     name,

@@ -1,6 +1,8 @@
 /** Reads each source of configuration: its text, or why there is none. `layers.ts` merges the sources. */
 import path from 'node:path';
-import { closeSync, openSync, readdirSync, readFileSync, readSync } from '../base/host/files.ts';
+import { openScoped } from '../base/files/scoped-file.ts';
+import { readdirSync, readFileSync, readSync } from '../base/host/files.ts';
+import { orNull } from '../base/or-null.ts';
 import { joinParts, type Settings } from './cluster-settings.ts';
 import { decodeCollected } from './collect/collected.ts';
 import { type Tags, tagsRecord } from './collect/tags.ts';
@@ -131,16 +133,12 @@ function readSource(file: string): Sight | null {
 
 /** Reads at most `limitBytes` from the start of the file. */
 function readStart(file: string, limitBytes: number): Buffer {
-  const descriptor = openSync(file, 'r');
-  try {
-    const bytes = Buffer.alloc(limitBytes);
-    let size = 0;
-    for (let count = -1; count !== 0 && size < limitBytes; size += count)
-      count = readSync(descriptor, bytes, size, limitBytes - size, null);
-    return bytes.subarray(0, size);
-  } finally {
-    closeSync(descriptor);
-  }
+  using opened = openScoped(file, 'r');
+  const bytes = Buffer.alloc(limitBytes);
+  let size = 0;
+  for (let count = -1; count !== 0 && size < limitBytes; size += count)
+    count = readSync(opened.descriptor, bytes, size, limitBytes - size, null);
+  return bytes.subarray(0, size);
 }
 
 /** Returns no source if there is no file from `trivet join`. */
@@ -158,20 +156,11 @@ export function lookAtSettings(home: string): Settings | null {
 }
 
 export function readIfPresent(file: string): string | null {
-  try {
-    return readFileSync(file, 'utf8');
-  } catch {
-    return null;
-  }
+  return orNull(() => readFileSync(file, 'utf8'));
 }
 
 /** Names of folders end with a slash, so that the Raspberry Pi's folder `trivet` is no misnamed file. */
 function listDirectory(directory: string): readonly string[] {
-  try {
-    return readdirSync(directory, { withFileTypes: true })
-      .map((entry) => (entry.isDirectory() ? `${entry.name}/` : entry.name))
-      .sort();
-  } catch {
-    return [];
-  }
+  const entries = orNull(() => readdirSync(directory, { withFileTypes: true })) ?? [];
+  return entries.map((entry) => (entry.isDirectory() ? `${entry.name}/` : entry.name)).sort();
 }

@@ -4,6 +4,7 @@
  */
 
 import * as z from 'zod';
+import { orNull } from '../base/or-null.ts';
 import { defineRecord } from '../base/records/record.ts';
 import type { Operator } from './operators-schema.ts';
 
@@ -97,11 +98,7 @@ export interface Team extends Pick<TeamRecord, 'serial' | 'colleagues' | 'kubeco
 
 /** Returns null for an invalid text. */
 export function parseTeam(text: string): TeamRecord | null {
-  try {
-    return teamRecord.decode(text);
-  } catch {
-    return null;
-  }
+  return orNull(() => teamRecord.decode(text));
 }
 
 /** A role that only a later version knows gives no rights. */

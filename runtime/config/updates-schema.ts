@@ -1,5 +1,6 @@
 /** When and how the cluster updates itself (`runtime/components/rollout/`). */
 import * as z from 'zod';
+import { orNull } from '../base/or-null.ts';
 
 const day = '(mon|tue|wed|thu|fri|sat|sun)';
 const time = '([01]\\d|2[0-3]):[0-5]\\d';
@@ -52,10 +53,5 @@ export const updatesSchema = z.strictObject({
 });
 
 export function isTimeZone(name: string): boolean {
-  try {
-    new Intl.DateTimeFormat('en', { timeZone: name });
-    return true;
-  } catch {
-    return false;
-  }
+  return orNull(() => new Intl.DateTimeFormat('en', { timeZone: name })) !== null;
 }

@@ -7,6 +7,7 @@
 import type net from 'node:net';
 import type tls from 'node:tls';
 import { createTlsServer } from '../base/host/tls.ts';
+import { orNull } from '../base/or-null.ts';
 import { alpn, operatorProtocols } from './alpn.ts';
 import { formatEndpoint } from './endpoint.ts';
 import { FailureLimiter } from './failure-limiter.ts';
@@ -202,12 +203,9 @@ function admitOperator(
  */
 function provedKey(socket: tls.TLSSocket): string | null {
   const certificate = socket.getProtocol() === 'TLSv1.3' ? socket.getPeerX509Certificate() : undefined;
-  try {
-    return certificate?.publicKey.export({ format: 'der', type: 'spki' }).toString('base64') ?? null;
-  } catch {
-    // Node.js does not support this type of key.
-    return null;
-  }
+  return (
+    orNull(() => certificate?.publicKey.export({ format: 'der', type: 'spki' }))?.toString('base64') ?? null
+  );
 }
 
 function listenOn(

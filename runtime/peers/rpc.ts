@@ -6,6 +6,7 @@ import type { Duplex } from 'node:stream';
 import { decodeEnvelope, encodeEnvelope } from '../base/encoding/envelope.ts';
 import { monotonicNow } from '../base/host/time.ts';
 import { messageOf } from '../base/message-of.ts';
+import { orNull } from '../base/or-null.ts';
 import type { AnswerTimes } from './answer-times.ts';
 import { readFrames, writeFrame, writeFrames } from './frames.ts';
 import { startPatientTimer } from './patient-timer.ts';
@@ -176,12 +177,8 @@ function decodeAnswer(
 }
 
 function decodeObject(frame: Uint8Array): Record<string, unknown> | null {
-  try {
-    const value = decodeEnvelope(frame);
-    return typeof value === 'object' && value !== null && !Array.isArray(value)
-      ? (value as Record<string, unknown>)
-      : null;
-  } catch {
-    return null;
-  }
+  const value = orNull(() => decodeEnvelope(frame));
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+    ? (value as Record<string, unknown>)
+    : null;
 }

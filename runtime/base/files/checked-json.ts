@@ -1,5 +1,6 @@
 /** Reads a small JSON file that may be missing, damaged, or from a stranger's disk. */
 import type * as z from 'zod';
+import { orNull } from '../or-null.ts';
 import { decodeOrNull, type StoredRecord } from '../records/record.ts';
 import { readTextIfPresent } from './durable.ts';
 
@@ -10,18 +11,10 @@ export function readCheckedJson<Value>(file: string, record: StoredRecord<Value,
 
 /** Returns null also if the disk cannot tell. */
 export function readRecordFileOrNull<Value>(file: string, record: StoredRecord<Value, null>): Value | null {
-  try {
-    return readCheckedJson(file, record);
-  } catch {
-    return null;
-  }
+  return orNull(() => readCheckedJson(file, record));
 }
 
 /** The same for a file in /run, which is no record because it ends with the boot. */
 export function readRunFile<Value>(file: string, schema: z.ZodType<Value>): Value | null {
-  try {
-    return schema.parse(JSON.parse(readTextIfPresent(file) ?? ''));
-  } catch {
-    return null;
-  }
+  return orNull(() => schema.parse(JSON.parse(readTextIfPresent(file) ?? '')));
 }

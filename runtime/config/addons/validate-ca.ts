@@ -1,5 +1,6 @@
 /** Checks a setting that holds the CA of a private server. */
 import * as crypto from 'node:crypto';
+import { orNull } from '../../base/or-null.ts';
 
 export function validateCa(setting: string): (text: string) => string | null {
   return (text) =>
@@ -9,9 +10,5 @@ export function validateCa(setting: string): (text: string) => string | null {
 }
 
 export function isCertificate(text: string): boolean {
-  try {
-    return new crypto.X509Certificate(text).raw.length > 0 && !text.includes('PRIVATE KEY');
-  } catch {
-    return false;
-  }
+  return orNull(() => new crypto.X509Certificate(text)) !== null && !text.includes('PRIVATE KEY');
 }

@@ -4,6 +4,7 @@
  * they are shortened and cleaned here.
  */
 import * as z from 'zod';
+import { orNull } from '../../base/or-null.ts';
 import type { Sight } from '../layers.ts';
 import { tagsSchema } from './tags.ts';
 
@@ -36,11 +37,7 @@ export function encodeCollected(collected: Collected): string {
 
 /** Returns null if the text does not have the form that `encodeCollected` writes. */
 export function decodeCollected(text: string): Collected | null {
-  try {
-    return collectedSchema.parse(JSON.parse(text));
-  } catch {
-    return null;
-  }
+  return orNull(() => collectedSchema.parse(JSON.parse(text)));
 }
 
 /** Makes a name from a platform safe to print. Null if nothing is left of it. */

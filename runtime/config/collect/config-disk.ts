@@ -4,19 +4,12 @@
  * limit.
  */
 import { spawnSync } from 'node:child_process';
-import {
-  closeSync,
-  constants,
-  fstatSync,
-  mkdirSync,
-  openSync,
-  readdirSync,
-  readSync,
-  realpathSync,
-} from 'node:fs';
+import { closeSync, constants, fstatSync, mkdirSync, openSync, readSync, realpathSync } from 'node:fs';
 import path from 'node:path';
 import { parseDocument } from 'yaml';
 import * as z from 'zod';
+import { namesIn } from '../../base/files/optional-files.ts';
+import { orNull } from '../../base/or-null.ts';
 import { findMisnamed } from '../misnamed.ts';
 import type { PlatformData } from './cloud.ts';
 import { readOpenStackMetadata } from './clouds/openstack.ts';
@@ -43,7 +36,7 @@ const schema = z.object({ 'instance-id': text, 'local-hostname': text });
  * @returns null if there is no such disk
  */
 export function findConfigDisk(labelDirectory: string): ConfigDisk | null {
-  const names = listDirectory(labelDirectory);
+  const names = namesIn(labelDirectory).toSorted();
   for (const [label, kind] of labels) {
     const name = names.find((candidate) => candidate.toLowerCase() === label);
     if (name !== undefined) return { kind, device: path.join(labelDirectory, name) };
@@ -110,7 +103,7 @@ export function readConfigDisk(kind: ConfigDisk['kind'], directory: string): Pla
  * extension, or if a CD without long file names shortens the name.
  */
 function refuseMisnamed(directory: string): void {
-  const names = listDirectory(directory);
+  const names = namesIn(directory).toSorted();
   const found = [
     ...findMisnamed('user-data', names, false),
     ...names.filter((name) => /^user_dat\.?$/i.test(name)),
@@ -150,14 +143,6 @@ function readFileWithin(directory: string, name: string): Buffer | null {
   }
 }
 
-function listDirectory(directory: string): readonly string[] {
-  try {
-    return readdirSync(directory).sort();
-  } catch {
-    return [];
-  }
-}
-
 /**
  * Reads the instance's names from the file `meta-data` of a NoCloud disk. The names are used in messages. The
  * file is YAML, and may have any other fields.
@@ -169,9 +154,5 @@ export function readNoCloudMetadata(bytes: Uint8Array | null): Pick<PlatformData
 
 /** Ignores syntax errors. Null if the text has no value, for example because an alias has no anchor. */
 function readYaml(text: string): unknown {
-  try {
-    return parseDocument(text, { logLevel: 'silent', uniqueKeys: false }).toJS();
-  } catch {
-    return null;
-  }
+  return orNull(() => parseDocument(text, { logLevel: 'silent', uniqueKeys: false }).toJS());
 }

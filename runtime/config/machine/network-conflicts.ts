@@ -3,6 +3,7 @@
  * with such settings, and a machine refuses a `machine.yaml` with them. Pure.
  */
 import { isIP, isIPv4 } from 'node:net';
+import { addressText } from '../../base/cluster-network.ts';
 import type { Conflict } from '../conflicts.ts';
 import { isBonded } from './bonded-link.ts';
 import type { Addressing, Network } from './network-schema.ts';
@@ -75,7 +76,7 @@ function routeConflicts(link: Addressing, path: Path): Conflict[] {
     if (rest > 0)
       return conflict(
         'to',
-        `is not the start of a network: write ${to.replace(hostOf(to), ipv4Of(numberOf(hostOf(to)) - rest))}`,
+        `is not the start of a network: write ${to.replace(hostOf(to), addressText(numberOf(hostOf(to)) - rest))}`,
       );
     if (via === undefined || version === 0) return [];
     if (isIP(via) !== version)
@@ -118,16 +119,12 @@ function whyNoHost(address: string): string | null {
   const number = numberOf(host);
   const rest = number % 2 ** bits;
   if (rest === 0)
-    return `is the address of the network, not of a machine: the first possible one is ${ipv4Of(number + 1)}`;
+    return `is the address of the network, not of a machine: the first possible one is ${addressText(number + 1)}`;
   return rest === 2 ** bits - 1 ? "is the network's broadcast address, not a machine's" : null;
 }
 
 function numberOf(ipv4: string): number {
   return ipv4.split('.').reduce((sum, part) => sum * 256 + Number(part), 0);
-}
-
-function ipv4Of(number: number): string {
-  return [24, 16, 8, 0].map((shift) => Math.floor(number / 2 ** shift) % 256).join('.');
 }
 
 function vlanConflicts({ name, vlans, mtu = ethernetMtu }: Interface, path: Path): Conflict[] {

@@ -3,7 +3,7 @@
  * Wi-Fi network, so only root can read it.
  */
 import * as z from 'zod';
-import { readFileSync } from '../../base/host/files.ts';
+import { readRunFile } from '../../base/files/checked-json.ts';
 import { os } from '../../base/host/system.ts';
 
 export const machineStateFile = '/run/trivet/config/machine.json';
@@ -34,11 +34,7 @@ export function encodeMachineState(state: MachineState): string {
 
 /** Returns null if the file is missing or damaged. */
 export function readMachineState(file: string): MachineState | null {
-  try {
-    return stateSchema.parse(JSON.parse(readFileSync(file, 'utf8')));
-  } catch {
-    return null;
-  }
+  return readRunFile(file, stateSchema);
 }
 
 /** Returns the host name that this machine has without a `machine.yaml`. */

@@ -2,6 +2,8 @@
  * Rewrites the templates that Kubernetes 1.32 stored with `creationTimestamp: null`. It writes past the API,
  * so no webhook and no default can change a template, the generation stays, and no pod restarts.
  */
+
+import { orNull } from '../../base/or-null.ts';
 import { hasTemplateTimestamp } from '../../base/previous-version.ts';
 import type { KeyValue } from '../../datastore/state-machine/model.ts';
 import type { Store } from '../../datastore/store.ts';
@@ -42,11 +44,7 @@ async function* itemsBelow(store: Store, folder: string): AsyncGenerator<KeyValu
 
 /** An object that cannot be decoded is left alone, so that it does not block the later migrations. */
 function isOld({ value }: KeyValue): boolean {
-  try {
-    return hasTemplateTimestamp(decodeFromStore(value, 0));
-  } catch {
-    return false;
-  }
+  return orNull(() => hasTemplateTimestamp(decodeFromStore(value, 0))) ?? false;
 }
 
 /** The schemas are large, and most sites have no such template. */

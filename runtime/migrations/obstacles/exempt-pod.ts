@@ -2,6 +2,7 @@
  * Says what would change for the pods of an exempt workload (`unchecked-workloads.ts`), and the step to take.
  */
 import { statSync } from '../../base/host/files.ts';
+import { orNull } from '../../base/or-null.ts';
 import type {
   Node,
   PersistentVolume,
@@ -95,7 +96,8 @@ function* ofVolume(pod: Pod, volume: Volume, { claims, volumes }: Surroundings):
     );
   if (spec.csi !== undefined || spec.nfs !== undefined) return;
   const source = (spec.local ?? spec.hostPath)?.path;
-  const found = source === undefined ? undefined : statOf(source);
+  // The agent's sandbox hides some paths, and a disk may not be mounted yet.
+  const found = source === undefined ? null : orNull(() => statSync(source));
   const isBlock = spec.volumeMode === 'Block';
   if (found && (isBlock ? !found.isBlockDevice() : spec.local !== undefined && !found.isDirectory()))
     yield refused(`has a path that does not fit its volumeMode: mount ${source} as a hostPath volume`);
@@ -110,13 +112,4 @@ function* ofVolume(pod: Pod, volume: Volume, { claims, volumes }: Surroundings):
   const isLeftAlone = isBlock || spec.hostPath !== undefined || persistentVolumeClaim?.readOnly === true;
   if (fsGroup !== undefined && fsGroupChangePolicy === undefined && !isLeftAlone)
     yield `fsGroup would change the group and the modes of the files in the volume "${name}": to keep them, replace fsGroup by supplementalGroups: [${fsGroup}]; to accept the change, set fsGroupChangePolicy: OnRootMismatch.`;
-}
-
-/** The agent's sandbox hides some paths, and a disk may not be mounted yet. */
-function statOf(file: string) {
-  try {
-    return statSync(file);
-  } catch {
-    return undefined;
-  }
 }
