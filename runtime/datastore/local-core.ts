@@ -4,9 +4,11 @@
  * be asked.
  */
 
+import { within } from '../base/within.ts';
 import type { RaftStatus } from '../raft/types.ts';
 import type { StoreDependencies } from './clock.ts';
-import type { Commands } from './commands-in-flight.ts';
+import { type Commands, Proposals } from './commands-in-flight.ts';
+import type { WriteAttempt } from './leader-client.ts';
 import { Leases } from './leases.ts';
 import { LostError, type Urgency } from './pending-work.ts';
 import type { Replica } from './replica.ts';
@@ -28,6 +30,7 @@ export class LocalCore {
   readonly #replica: Replica;
   readonly #commands: Commands;
   readonly #dependencies: StoreDependencies;
+  readonly #proposals = new Proposals();
   /** `answer` resolves with true when the local state has everything that was committed before the call. */
   readonly #newest: SharedQuestion;
 
@@ -74,14 +77,28 @@ export class LocalCore {
    * may then propose the command again, because a command with the same id is applied only once.
    */
   async propose(data: Uint8Array, urgency?: Urgency): Promise<CommandResult | null> {
-    const outcome = this.#replica.propose(data, urgency);
-    if (outcome.kind !== 'proposed') return null;
-    try {
-      return await this.#within(outcome.result, attemptMilliseconds);
-    } catch (error) {
-      if (error instanceof LostError) return null;
-      throw error;
-    }
+    const attempt = await this.tryToPropose(data, urgency);
+    return attempt.kind === 'done' ? attempt.result : null;
+  }
+
+  /** A command that is still waiting for its result is not proposed again. */
+  async tryToPropose(data: Uint8Array, urgency?: Urgency): Promise<WriteAttempt<CommandResult>> {
+    const result = this.#proposals.join(data, this.#replica.status().term, () => {
+      const outcome = this.#replica.propose(data, urgency);
+      return outcome.kind === 'proposed' ? outcome.result : null;
+    });
+    if (result === null) return { kind: 'notTaken' };
+    return new Promise((resolve, reject) => {
+      const cancel = this.#dependencies.clock.after(attemptMilliseconds, () => resolve({ kind: 'pending' }));
+      result
+        .then(
+          (done) => resolve({ kind: 'done', result: done }),
+          // A `LostError` does not say whether the command was applied. If this node is stopping, for
+          // example, other nodes may have the entry.
+          (error) => (error instanceof LostError ? resolve({ kind: 'pending' }) : reject(error)),
+        )
+        .finally(cancel);
+    });
   }
 
   async page(query: CorePageQuery): Promise<CorePage | null> {
@@ -139,7 +156,7 @@ export class LocalCore {
 
   /** Waits until this node has applied everything that was committed before the call, up to a time limit. */
   async catchUp(milliseconds: number): Promise<void> {
-    await this.#within(this.#newest.answer(), milliseconds);
+    await within(milliseconds, this.#newest.answer(), this.#dependencies.clock);
   }
 
   async #isReadable(serializable: boolean): Promise<boolean> {
@@ -166,13 +183,5 @@ export class LocalCore {
     } finally {
       command.end(result);
     }
-  }
-
-  /** Resolves with null if the promise takes longer than the time limit. */
-  #within<Result>(promise: Promise<Result>, milliseconds: number): Promise<Result | null> {
-    return new Promise((resolve, reject) => {
-      const cancel = this.#dependencies.clock.after(milliseconds, () => resolve(null));
-      promise.then(resolve, reject).finally(cancel);
-    });
   }
 }

@@ -7,13 +7,12 @@
 
 import type { NodeId } from '../raft/types.ts';
 import { pause, type StoreDependencies } from './clock.ts';
-import { Commands, Proposals } from './commands-in-flight.ts';
+import { Commands } from './commands-in-flight.ts';
 import { copyAtLeader } from './copy-at-leader.ts';
 import { Housekeeping } from './housekeeping.ts';
 import { LeaderClient, type LeaderNetwork, type WriteAttempt } from './leader-client.ts';
 import { LiveStream } from './live-stream.ts';
 import { attemptMilliseconds, LocalCore } from './local-core.ts';
-import { LostError, type Urgency } from './pending-work.ts';
 import type { SpaceLimits } from './plan-space.ts';
 import type { Replica } from './replica.ts';
 import { SnapshotReaders } from './snapshot-readers.ts';
@@ -63,49 +62,12 @@ const pagesInADefragmentStep = 64;
  */
 const forwardMilliseconds = 2_000;
 
-/** Like `LocalCore`, but if a command is still waiting for its result, it is not proposed again. */
-class ProposingCore extends LocalCore {
-  readonly #replica: Replica;
-  readonly #clock: StoreDependencies['clock'];
-  readonly #proposals = new Proposals();
-
-  constructor(replica: Replica, commands: Commands, dependencies: StoreDependencies) {
-    super(replica, commands, dependencies);
-    this.#replica = replica;
-    this.#clock = dependencies.clock;
-  }
-
-  override async propose(data: Uint8Array, urgency?: Urgency): Promise<CommandResult | null> {
-    const attempt = await this.tryToPropose(data, urgency);
-    return attempt.kind === 'done' ? attempt.result : null;
-  }
-
-  async tryToPropose(data: Uint8Array, urgency?: Urgency): Promise<WriteAttempt<CommandResult>> {
-    const result = this.#proposals.join(data, this.#replica.status().term, () => {
-      const outcome = this.#replica.propose(data, urgency);
-      return outcome.kind === 'proposed' ? outcome.result : null;
-    });
-    if (result === null) return { kind: 'notTaken' };
-    return new Promise((resolve, reject) => {
-      const cancel = this.#clock.after(attemptMilliseconds, () => resolve({ kind: 'pending' }));
-      result
-        .then(
-          (done) => resolve({ kind: 'done', result: done }),
-          // A `LostError` does not say whether the command was applied. If this node is stopping, for
-          // example, other nodes may have the entry.
-          (error) => (error instanceof LostError ? resolve({ kind: 'pending' }) : reject(error)),
-        )
-        .finally(cancel);
-    });
-  }
-}
-
 export class ReplicatedCore implements StoreCore {
   readonly #replica: Replica;
   readonly #network: StoreNetwork;
   readonly #options: CoreOptions;
   readonly #commands: Commands;
-  readonly #local: ProposingCore;
+  readonly #local: LocalCore;
   readonly #leader: LeaderClient;
   readonly #housekeeping: Housekeeping;
   readonly #live: LiveStream;
@@ -119,7 +81,7 @@ export class ReplicatedCore implements StoreCore {
     this.#options = options;
     const { clock, random } = options;
     this.#commands = new Commands(random);
-    const local = new ProposingCore(replica, this.#commands, options);
+    const local = new LocalCore(replica, this.#commands, options);
     this.#local = local;
     this.#leader = new LeaderClient({
       network,

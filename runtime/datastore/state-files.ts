@@ -1,13 +1,13 @@
 import path from 'node:path';
 import * as z from 'zod';
 import { readTextIfPresent, syncDirectory, writeFileDurably } from '../base/files/durable.ts';
+import { namesIn } from '../base/files/optional-files.ts';
 import { open } from '../base/host/async-files.ts';
 import {
   closeSync,
   existsSync,
   fsyncSync,
   openSync,
-  readdirSync,
   renameSync,
   rmSync,
   statSync,
@@ -109,14 +109,14 @@ export class StateFiles implements StateStorage {
   checkpoint(): Promise<boolean> {
     // Create the ballast file again if it was deleted on a full disk and there is space now.
     if (!this.isSpaceLow()) takeBallast(this.#paths.snapshots);
-    return this.#thread.checkpoint(this.#paths.state);
+    return this.#thread.run('checkpoint', this.#paths.state);
   }
 
   async copy(): Promise<StateCopy> {
     // Use a new name, because another copy may be in progress.
     this.#copies += 1;
     const file = path.join(this.#placeForCopy(), `${copyPrefix}${process.pid}-${this.#copies}.db`);
-    const facts = await this.#thread.snapshot(this.#paths.state, file);
+    const facts = await this.#thread.run('snapshot', this.#paths.state, file);
     const handle = await open(file, 'r');
     // Delete the file at once: its space is freed as soon as the handle is closed, even if this process is
     // killed.
@@ -268,10 +268,6 @@ class IncomingFile implements IncomingState {
       return null;
     }
   }
-}
-
-function namesIn(directory: string): string[] {
-  return existsSync(directory) ? readdirSync(directory) : [];
 }
 
 /** Deletes a state file and the files that SQLite keeps beside it. */

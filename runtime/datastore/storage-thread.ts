@@ -26,32 +26,16 @@ export function runStorageThread(port: MessagePort): void {
  * Sends jobs to the storage thread. The thread is started only when it gets its first job, so that an idle
  * node runs without it.
  */
-export class StorageThread {
-  readonly #thread: JobThread<typeof jobs>;
-
+export class StorageThread extends JobThread<typeof jobs> {
   constructor(start: () => Worker) {
-    this.#thread = new JobThread({ title: 'the storage thread', start, restMilliseconds });
-  }
-
-  /**
-   * Moves committed pages into the state's file and syncs it. Resolves with true if everything that was
-   * committed before the call is durable there. Resolves with false if an open reader blocked the checkpoint:
-   * try again later.
-   */
-  checkpoint(stateFile: string): Promise<boolean> {
-    return this.#thread.run('checkpoint', stateFile);
-  }
-
-  /** Writes a consistent, synced copy of the state. */
-  snapshot(stateFile: string, snapshotFile: string): Promise<SnapshotFacts> {
-    return this.#thread.run('snapshot', stateFile, snapshotFile);
-  }
-
-  close(): Promise<void> {
-    return this.#thread.close();
+    super({ title: 'the storage thread', start, restMilliseconds });
   }
 }
 
+/**
+ * Moves committed pages into the state's file and syncs it. Returns true if everything that was committed
+ * before the call is durable there. Returns false if an open reader blocked the checkpoint: try again later.
+ */
 function checkpoint(stateFile: string): boolean {
   const connection = openForCheckpoint(stateFile);
   try {
@@ -66,6 +50,7 @@ function checkpoint(stateFile: string): boolean {
   }
 }
 
+/** Writes a consistent, synced copy of the state. */
 async function snapshot(stateFile: string, snapshotFile: string): Promise<SnapshotFacts> {
   rmSync(snapshotFile, { force: true });
   const source = openForReading(stateFile);

@@ -43,7 +43,7 @@ t.test('a checkpoint does not wait for a transaction that stays open', async (t)
   t.teardown(() => port1.close());
   const worker = Object.assign(port1, { terminate: async () => 0 }) as unknown as Worker;
   const thread = new StorageThread(() => worker);
-  t.equal(await thread.checkpoint(file), true);
+  t.equal(await thread.run('checkpoint', file), true);
   t.equal(measureWriteAhead(file).pendingBytes, 0);
   await thread.close();
   writer.exec('COMMIT');

@@ -1,9 +1,10 @@
 /** etcd's Lease service over a store. */
+
+import { isOwnKey } from '../state-machine/own-key-cache.ts';
 import { type Store, StoreError } from '../store.ts';
 import type { HeaderSource } from './header.ts';
 import { codec } from './messages.ts';
 import { type Long, toLeaseId, toNumber } from './numbers.ts';
-import { isOwnKey } from './own-keys.ts';
 import { decodeSafely, type Service, type StreamCall, streaming, unary } from './rpc-methods.ts';
 import { etcdText, GrpcError, grpcCode } from './status.ts';
 

@@ -4,14 +4,11 @@
  * with a zero byte.
  */
 import type { Comparison, KeyRange, Operation, RangeQuery } from '../state-machine/model.ts';
+import { isOwnKey } from '../state-machine/own-key-cache.ts';
 import type { Transaction } from '../store.ts';
 import { GrpcError, grpcCode } from './status.ts';
 
 const firstForeignKey = Uint8Array.of(1);
-
-export function isOwnKey(key: Uint8Array): boolean {
-  return key[0] === 0;
-}
 
 /** The part of a range without the cluster's own keys. Returns an empty range if nothing remains. */
 export function hideOwnKeys<T extends KeyRange>(range: T): T {

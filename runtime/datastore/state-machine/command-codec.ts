@@ -249,7 +249,7 @@ function readRange(reader: ByteReader): KeyRange {
   return reader.flag() ? { key, end: reader.bytes() } : { key };
 }
 
-function pick<Word>(words: readonly Word[], code: number): Word {
+export function pick<Word>(words: readonly Word[], code: number): Word {
   const word = words[code];
   if (word === undefined) throw new BytesError(`code ${code} is not known`);
   return word;

@@ -2,7 +2,8 @@
  * Encodes the results of commands. A result is stored in the state, in case its command is repeated. It is
  * also sent back to the node that forwarded the command.
  */
-import { ByteReader, BytesError, ByteWriter } from '../../base/encoding/bytes.ts';
+import { ByteReader, ByteWriter } from '../../base/encoding/bytes.ts';
+import { pick } from './command-codec.ts';
 import type { CommandResult, RefusalCode } from './commands.ts';
 import type { KeyValue, OperationResult } from './model.ts';
 
@@ -110,10 +111,4 @@ export function readKeyValue(reader: ByteReader): KeyValue {
     version: reader.whole(),
     lease: reader.whole(),
   };
-}
-
-function pick<Word>(words: readonly Word[], code: number): Word {
-  const word = words[code];
-  if (word === undefined) throw new BytesError(`code ${code} is not known`);
-  return word;
 }
