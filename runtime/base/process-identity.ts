@@ -1,6 +1,6 @@
 /** Tells a process from a later one with the same id, so that a record on the disk can name a process. */
-import { readFileSync } from 'node:fs';
 import { readBootId } from './boot-id.ts';
+import { readOrEmpty } from './files/optional-files.ts';
 
 export interface ProcessRecord {
   readonly pid: number;
@@ -20,12 +20,7 @@ export function isRunning(record: ProcessRecord | null): boolean {
  * Returns the machine's boot id and the start time of the process (proc_pid_stat(5)); null if it has ended.
  */
 function identityOf(pid: number): string | null {
-  try {
-    const [state, ...fields] = readFileSync(`/proc/${pid}/stat`, 'utf8')
-      .replace(/^.*\) /s, '')
-      .split(' ');
-    return state === 'Z' ? null : `${readBootId()} ${fields[18]}`;
-  } catch {
-    return null;
-  }
+  const stat = readOrEmpty(`/proc/${pid}/stat`);
+  const [state, ...fields] = stat.replace(/^.*\) /s, '').split(' ');
+  return stat === '' || state === 'Z' ? null : `${readBootId()} ${fields[18]}`;
 }

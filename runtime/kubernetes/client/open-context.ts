@@ -29,26 +29,17 @@ export function clientAs(
   return apiClient({ server, user, userAgent });
 }
 
+/** Returns an authenticated user with these further groups. */
+export function userNamed(name: string, ...more: readonly string[]): UserInfo {
+  return { name, uid: '', extra: {}, groups: [...more, groups.authenticated] };
+}
+
 /** This user bypasses the access rules, which do not exist yet in a new cluster. */
-export const masterUser: UserInfo = {
-  name: 'system:apiserver',
-  uid: '',
-  extra: {},
-  groups: [groups.masters, groups.authenticated],
-};
+export const masterUser = userNamed('system:apiserver', groups.masters);
 /** The user of the shared informers. It may read everything. */
-const managerUser: UserInfo = {
-  name: 'system:kube-controller-manager',
-  uid: '',
-  extra: {},
-  groups: [groups.authenticated],
-};
+const managerUser = userNamed('system:kube-controller-manager');
 
 function accountUser(name: string): UserInfo {
-  return {
-    name: `system:serviceaccount:kube-system:${name}`,
-    uid: '',
-    extra: {},
-    groups: [groups.serviceAccounts, `${groups.serviceAccounts}:kube-system`, groups.authenticated],
-  };
+  const ofNamespace = `${groups.serviceAccounts}:kube-system`;
+  return userNamed(`system:serviceaccount:kube-system:${name}`, groups.serviceAccounts, ofNamespace);
 }

@@ -24,19 +24,22 @@ export type Write =
  * @throws ApiError
  */
 export async function perform(client: ApiClient, write: Write): Promise<void> {
+  const sent = sendWrite(client, write);
+  await (write.kind === 'create' ? sent.catch(ignoreExisting) : sent);
+}
+
+/** @returns the server's answer; null after a deletion, and for a patch of a missing object */
+export async function sendWrite(client: ApiClient, write: Write): Promise<ApiObject | null> {
   switch (write.kind) {
     case 'create':
-      await client.create(write.of, write.object).catch(ignoreExisting);
-      return;
+      return await client.create(write.of, write.object);
     case 'update':
-      await client.update(write.of, write.object, write.subresource);
-      return;
+      return await client.update(write.of, write.object, write.subresource);
     case 'patch':
-      await client.patch(write.ref, write.patch).catch(nullIfMissing);
-      return;
+      return await client.patch(write.ref, write.patch).catch(nullIfMissing);
     case 'remove':
       await client.remove(write.ref, write.options).catch(nullIfMissing);
-      return;
+      return null;
   }
 }
 

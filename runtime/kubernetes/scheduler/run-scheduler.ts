@@ -6,12 +6,12 @@
 import { messageOf } from '../../base/message-of.ts';
 import type { SchedulerSettings } from '../../config/scheduler-schema.ts';
 import type { ApiObject, PodObject } from '../api/objects/object-bytes.ts';
-import { groups, type UserInfo } from '../api/user.ts';
 import type { ApiServer } from '../apiserver/http/api-server.ts';
 import { type ApiClient, apiClient } from '../client/api-client.ts';
 import type { ControllerContext } from '../client/controller-context.ts';
 import { type EventText, eventRecorder, type RecordEvent } from '../client/machinery/record-events.ts';
 import { keyOf, refIn, resources } from '../client/object-ref.ts';
+import { userNamed } from '../client/open-context.ts';
 import { isMigration } from '../controllers/writers/one-writer.ts';
 import { writerGateOf } from '../controllers/writers/writer-gate.ts';
 import { chooseNode, fitsOn } from './choose-node.ts';
@@ -29,12 +29,7 @@ import { type AttemptResult, measureScheduler, type SchedulerMeter } from './sch
 import { schedulingLoop } from './scheduling-loop.ts';
 import { schedulingQueue } from './scheduling-queue.ts';
 
-const schedulerUser: UserInfo = {
-  name: 'system:kube-scheduler',
-  uid: '',
-  extra: {},
-  groups: [groups.authenticated],
-};
+const schedulerUser = userNamed('system:kube-scheduler');
 
 /**
  * Runs until `context.signal` aborts.

@@ -20,13 +20,6 @@ export type Indexer<Type = unknown> = (object: Typed<Type>) => readonly string[]
 /** Objects by term and key. */
 type Terms = Map<string, Map<string, ApiObject>>;
 
-export interface ObjectIndex {
-  readonly lister: Lister;
-  /** @returns the previous object */
-  readonly put: (object: ApiObject) => ApiObject | null;
-  readonly remove: (key: string) => ApiObject | null;
-}
-
 /** Returns a lister of objects that never change. */
 export function listerOf<Type>(objects: readonly Typed<Type>[]): Lister<Type> {
   const { lister, put } = objectIndex();
@@ -34,7 +27,7 @@ export function listerOf<Type>(objects: readonly Typed<Type>[]): Lister<Type> {
   return lister as Lister<Type>;
 }
 
-export function objectIndex(): ObjectIndex {
+export function objectIndex() {
   const byKey = new Map<string, ApiObject>();
   const byNamespace = new Map<string, Map<string, ApiObject>>();
   const get = (key: string): ApiObject | null => byKey.get(key) ?? null;
@@ -48,15 +41,17 @@ export function objectIndex(): ObjectIndex {
     indexes.set(namespace, (indexes.get(namespace) ?? new Map()).set(indexer, terms));
     return terms;
   };
+  const lister: Lister = {
+    get: (namespace, name) => get(keyOf({ metadata: { namespace, name } })),
+    byKey: get,
+    index,
+    all: () => [...byKey.values()],
+    inNamespace: (namespace) => [...(byNamespace.get(namespace)?.values() ?? [])],
+  };
   return {
-    lister: {
-      get: (namespace, name) => get(keyOf({ metadata: { namespace, name } })),
-      byKey: get,
-      index,
-      all: () => [...byKey.values()],
-      inNamespace: (namespace) => [...(byNamespace.get(namespace)?.values() ?? [])],
-    },
-    put: (object) => {
+    lister,
+    /** @returns the previous object */
+    put: (object: ApiObject): ApiObject | null => {
       const key = keyOf(object);
       const before = get(key);
       byKey.set(key, object);
@@ -67,7 +62,7 @@ export function objectIndex(): ObjectIndex {
         update(terms, indexer, key, before, object);
       return before;
     },
-    remove: (key) => {
+    remove: (key: string): ApiObject | null => {
       const before = get(key);
       if (before === null) return null;
       byKey.delete(key);

@@ -6,10 +6,9 @@
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { isDeleted } from '../../api/objects/object-state.ts';
 import { ApiError } from '../../api/status.ts';
-import { nullIfMissing } from '../answers.ts';
 import type { ApiClient } from '../api-client.ts';
 import type { ControllerContext } from '../controller-context.ts';
-import type { Write } from '../writes.ts';
+import { sendWrite, type Write } from '../writes.ts';
 import { runController, type Writer } from './controller.ts';
 
 export interface OwnWritesOptions extends Pick<ControllerContext, 'informers' | 'clock'> {
@@ -55,11 +54,11 @@ export function openOwnWrites({ client, informers, clock }: OwnWritesOptions) {
       if (write.kind === 'remove') {
         const { ref, options = {} } = write;
         const informer = informers.of(ref);
-        await client.remove(ref, options).catch(nullIfMissing);
+        await sendWrite(client, write);
         add(key, () => isRemoved(informer.lister.get(ref.namespace, ref.name), options.uid));
         return null;
       }
-      const written = await sendObject(client, write).catch((error: unknown) => {
+      const written = await sendWrite(client, write).catch((error: unknown) => {
         const dueMilliseconds = clock.now() + uncertainMilliseconds;
         if (isUncertain(error)) add(key, () => clock.now() >= dueMilliseconds);
         throw error;
@@ -82,17 +81,6 @@ export function openOwnWrites({ client, informers, clock }: OwnWritesOptions) {
       return left.length === 0;
     },
   };
-}
-
-function sendObject(client: ApiClient, write: Exclude<Write, { kind: 'remove' }>): Promise<ApiObject | null> {
-  switch (write.kind) {
-    case 'create':
-      return client.create(write.of, write.object);
-    case 'update':
-      return client.update(write.of, write.object, write.subresource);
-    case 'patch':
-      return client.patch(write.ref, write.patch).catch(nullIfMissing);
-  }
 }
 
 /** Whether the informer shows that the object is deleted, or is being deleted. */

@@ -8,11 +8,11 @@ import { backoff } from '../../../base/backoff.ts';
 import { type Clock, microTimeOf, pause, realClock, timeOf } from '../../../base/clock.ts';
 import type { Log } from '../../../base/logging/log.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { groups, type UserInfo } from '../../api/user.ts';
+import { groups } from '../../api/user.ts';
 import type { ApiServer } from '../../apiserver/http/api-server.ts';
 import { type ApiClient, apiClient } from '../../client/api-client.ts';
 import { resources } from '../../client/object-ref.ts';
-import { masterUser } from '../../client/open-context.ts';
+import { masterUser, userNamed } from '../../client/open-context.ts';
 import { perform } from '../../client/writes.ts';
 import type { NodeObservation } from './node-object.ts';
 import { planNodeMarks } from './plan-node-marks.ts';
@@ -113,7 +113,11 @@ async function report(
   { withLease, isResuming }: { readonly withLease: boolean; readonly isResuming: boolean },
 ): Promise<void> {
   const { name } = observation;
-  const client = apiClient({ server, user: userOf(name), userAgent: 'kubelet' });
+  const client = apiClient({
+    server,
+    user: userNamed(`system:node:${name}`, groups.nodes),
+    userAgent: 'kubelet',
+  });
   const ref = { ...resources.nodes, namespace: '', name };
   const nowMilliseconds = clock.wallNow();
   const findMarked = async () => {
@@ -144,8 +148,4 @@ async function renewLease(client: ApiClient, node: ApiObject, now: string): Prom
   const lease = await client.find({ ...resources.leases, namespace: leaseNamespace, name });
   const next = nodeLease(node, lease, now);
   await (lease === null ? client.create : client.update)(resources.leases, next);
-}
-
-function userOf(name: string): UserInfo {
-  return { name: `system:node:${name}`, uid: '', groups: [groups.nodes, groups.authenticated], extra: {} };
 }
