@@ -7,11 +7,12 @@
 import { backoff } from '../../../base/backoff.ts';
 import { type Clock, microTimeOf, pause, realClock, timeOf } from '../../../base/clock.ts';
 import type { Log } from '../../../base/logging/log.ts';
-import { groups, type UserInfo } from '../../api/user.ts';
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { groups } from '../../api/user.ts';
 import type { ApiServer } from '../../apiserver/http/api-server.ts';
 import { type ApiClient, apiClient } from '../../client/api-client.ts';
 import { resources } from '../../client/object-ref.ts';
-import { masterUser } from '../../client/open-context.ts';
+import { masterUser, userNamed } from '../../client/open-context.ts';
 import { perform } from '../../client/writes.ts';
 import type { NodeObservation } from './node-object.ts';
 import { planNodeMarks } from './plan-node-marks.ts';
@@ -41,13 +42,7 @@ const startEveryMilliseconds = 1_000;
 /** A ready Node stays ready for this long while its restarted agent looks for its containers. */
 const resumeMilliseconds = 40_000;
 
-export interface OwnNode {
-  /** Reports without waiting for the next turn. */
-  readonly reportNow: () => void;
-  readonly stop: () => Promise<void>;
-}
-
-export function startNodeAgentApi(options: NodeAgentOptions): OwnNode {
+export function startNodeAgentApi(options: NodeAgentOptions) {
   const stopping = new AbortController();
   let round = new AbortController();
   const done = keepReporting(options, stopping.signal, () => {
@@ -55,6 +50,7 @@ export function startNodeAgentApi(options: NodeAgentOptions): OwnNode {
     return round.signal;
   });
   return {
+    /** Reports without waiting for the next turn. */
     reportNow: () => round.abort(),
     stop: async () => {
       stopping.abort();
@@ -117,7 +113,11 @@ async function report(
   { withLease, isResuming }: { readonly withLease: boolean; readonly isResuming: boolean },
 ): Promise<void> {
   const { name } = observation;
-  const client = apiClient({ server, user: userOf(name), userAgent: 'kubelet' });
+  const client = apiClient({
+    server,
+    user: userNamed(`system:node:${name}`, groups.nodes),
+    userAgent: 'kubelet',
+  });
   const ref = { ...resources.nodes, namespace: '', name };
   const nowMilliseconds = clock.wallNow();
   const findMarked = async () => {
@@ -143,17 +143,9 @@ async function report(
   if (withLease) await renewLease(client, before ?? (await client.get(ref)), microTimeOf(nowMilliseconds));
 }
 
-async function renewLease(
-  client: ApiClient,
-  node: Awaited<ReturnType<ApiClient['get']>>,
-  now: string,
-): Promise<void> {
+async function renewLease(client: ApiClient, node: ApiObject, now: string): Promise<void> {
   const name = node.metadata.name as string;
   const lease = await client.find({ ...resources.leases, namespace: leaseNamespace, name });
   const next = nodeLease(node, lease, now);
   await (lease === null ? client.create : client.update)(resources.leases, next);
-}
-
-function userOf(name: string): UserInfo {
-  return { name: `system:node:${name}`, uid: '', groups: [groups.nodes, groups.authenticated], extra: {} };
 }
