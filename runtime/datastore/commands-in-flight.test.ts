@@ -1,7 +1,6 @@
 import { MessageChannel } from 'node:worker_threads';
 import t from 'tap';
 import type { NodeId } from '../raft/types.ts';
-import { realClock, type StoreClock } from './clock.ts';
 import { Commands, OutcomeUnknownError } from './commands-in-flight.ts';
 import { RemoteCore, serveCore } from './core-port.ts';
 import { EmbeddedStore } from './embedded-store.ts';
@@ -12,6 +11,7 @@ import { decodeCommand, encodeBody } from './state-machine/command-codec.ts';
 import type { CommandBody, CommandResult } from './state-machine/commands.ts';
 import { decodeResult, encodeResult } from './state-machine/result-codec.ts';
 import { openStateMachine } from './state-machine/state-machine.ts';
+import { steppedClock } from './testing/stepped-clock.ts';
 
 const body: CommandBody = { kind: 'compact', revision: 1 };
 const done: CommandResult = { kind: 'done', revision: 1 };
@@ -74,13 +74,10 @@ t.test('Commands starts a new session after the replicas have expired the curren
   );
 });
 
-const speed = 15;
-/** With this clock, a minute takes 1.5 seconds. */
-const quickClock: StoreClock = {
-  now: () => realClock.now() * speed,
-  after: (milliseconds, run) => realClock.after(milliseconds / speed, run),
-  every: (milliseconds, run) => realClock.every(milliseconds / speed, run),
-};
+/** It advances with the turns of the event loop, so a busy host does not make it jump. */
+const quickClock = steppedClock();
+const ticking = setInterval(() => quickClock.advance(50), 1);
+t.teardown(() => clearInterval(ticking));
 const [self, other] = ['00000000000000aa', '00000000000000bb'] as NodeId[] as [NodeId, NodeId];
 
 interface NodeOptions {
