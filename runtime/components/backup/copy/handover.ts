@@ -3,6 +3,7 @@
 import { readBootId } from '../../../base/boot-id.ts';
 import { timeOf } from '../../../base/clock.ts';
 import { askHelper } from '../../../base/helper.ts';
+import { existsSync } from '../../../base/host/files.ts';
 import { randomUUID } from '../../../base/host/random.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { keyOf, resources } from '../../../kubernetes/client/object-ref.ts';
@@ -69,6 +70,7 @@ export async function giveUpCopy(
   isFull = isNearlyFull,
 ): Promise<void> {
   const { pods } = backupPaths(config());
+  if (!existsSync(pods)) return;
   const full = mountedDisks(pods).flatMap(({ top }) => (isFull(top) && !trashBytes(pods, top) ? top : []));
   if (full.length === 0) return;
   const isOnFullDisk = (claim: ApiObject) =>

@@ -7,7 +7,7 @@ import { pause } from '../../../base/clock.ts';
 import { timeoutSignal } from '../../../base/host/time.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
-import { resources } from '../../../kubernetes/client/object-ref.ts';
+import { keyOf, resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform, removalOf } from '../../../kubernetes/client/writes.ts';
 import {
   cloneSourceOf,
@@ -22,7 +22,7 @@ import { backupCalls } from '../calls.ts';
 import { refusal } from '../claims.ts';
 import { maxFingerprintSeconds } from '../copy/handover.ts';
 import type { BackupContext } from '../site.ts';
-import { isManaged, nodeOf } from '../volumes/plan-volumes.ts';
+import { isManaged, nodeOf, nodeOfBoth } from '../volumes/plan-volumes.ts';
 import { copiesDirectly, requireBound, requireSources } from './plan-copies.ts';
 import { takeSnapshots } from './take-snapshots.ts';
 
@@ -79,7 +79,9 @@ export async function finishSnapshots(site: BackupContext, set: SnapshotSet, sig
     const copy = copies.get(key);
     if (copy === undefined || !hasFiles(copy)) throw refusal(`the begun snapshot of ${key} is gone.`);
     if (snapshotTimeOf(copy) !== '') return;
-    const node = nodeOf((await requireBound(site, key)).volume, site.members.isOnline) ?? '';
+    const [source, target] = await Promise.all([requireBound(site, key), requireBound(site, keyOf(copy))]);
+    const node = nodeOfBoth(source.volume, target.volume, site.members.isOnline);
+    if (node === undefined) throw refusal(`no node has both ${key} and its begun snapshot.`);
     if (!site.members.isOnline(node)) throw refusal(`${key} is on ${node}, which is offline.`);
     await backupCalls.send(site, node, 'handover.finish', copy, signal);
   });

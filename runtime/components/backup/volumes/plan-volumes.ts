@@ -121,11 +121,28 @@ export function isManaged(volume: VolumeObject): boolean {
 
 /** Returns the node that can open the volume. */
 export function nodeOf(volume: VolumeObject, isOnline: (node: string) => boolean): string | undefined {
+  const nodes = nodesOf(volume);
+  return recordOf(volume)?.writer ?? nodes.find(isOnline) ?? nodes[0];
+}
+
+/**
+ * Returns a node that can open a volume and its snapshot. If they are replicated, they may have only one node
+ * in common. A writer on another node must end first.
+ */
+export function nodeOfBoth(
+  source: VolumeObject,
+  snapshot: VolumeObject,
+  isOnline: (node: string) => boolean,
+): string | undefined {
+  const common = nodesOf(snapshot).filter((node) => nodesOf(source).includes(node));
+  return common.find((node) => node === recordOf(source)?.writer) ?? common.find(isOnline) ?? common[0];
+}
+
+function nodesOf(volume: VolumeObject): readonly string[] {
   const terms = volume.spec?.nodeAffinity?.required?.nodeSelectorTerms ?? [];
-  const nodes = terms.flatMap(({ matchExpressions = [], matchFields = [] }) =>
+  return terms.flatMap(({ matchExpressions = [], matchFields = [] }) =>
     [...matchExpressions, ...matchFields].flatMap(({ values = [] }) => values),
   );
-  return recordOf(volume)?.writer ?? nodes.find(isOnline) ?? nodes[0];
 }
 
 /** Whether a pod has the claim, and has not ended. */

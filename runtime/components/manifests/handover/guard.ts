@@ -150,13 +150,12 @@ export class DataGuard {
     const namespaces = new Set(all.map(({ claim }) => splitKey(claim).namespace));
     const steps = stepsIn(await this.#listPods(namespaces));
     const due = [...steps.keys()];
-    const [fingerprints, lacks] = await Promise.all([
-      readFingerprints(
-        this.#context,
-        due.map(({ claim }) => claim),
-      ),
-      this.#finishCopies(due.filter((one) => one.copy !== null && steps.get(one) === 'copy')),
-    ]);
+    const lacks = await this.#finishCopies(due.filter((one) => one.copy && steps.get(one) === 'copy'));
+    // Only one node at a time can open a replicated volume, and this step may choose another one.
+    const fingerprints = await readFingerprints(
+      this.#context,
+      due.map(({ claim }) => claim),
+    );
     // The gate still admits the old program, so a pod of it may have come meanwhile.
     const running = (await this.#listPods(namespaces)).filter((pod) => isPlaced(pod) && !hasEnded(pod));
     return all.map((one) => {
