@@ -6,6 +6,7 @@
 import { createReadStream } from 'node:fs';
 import { readBody } from '../../../runtime/base/http/read-body.ts';
 import { decodeText } from '../../../runtime/config/decode-text.ts';
+import { decodeYaml } from '../../../runtime/config/decode-yaml.ts';
 import { BuildError, type BuildErrorCode } from '../../base/build-error.ts';
 
 export interface InputOptions {
@@ -31,7 +32,7 @@ export async function readInput(file: string, { what, code, from = '' }: InputOp
       code,
       `${what} ${file} is longer than ${maxInputBytes / 2 ** 20} MiB: this is probably the wrong file.`,
     );
-  const decoded = decodeText(bytes);
+  const decoded = /\.ya?ml(\.txt)?$/i.test(file) ? decodeYaml(bytes) : decodeText(bytes);
   if (decoded.kind === 'undecodable')
     throw new BuildError(code, `${file}, line ${decoded.line}: ${decoded.problem}`);
   return decoded.text;
