@@ -97,9 +97,7 @@ function inspect({ document }: YamlSource, { warn, interpret }: Dialect): Findin
     Value: (key, node, path) => {
       if (node.anchor !== undefined) anchors.add(node.anchor);
       for (const { range, value } of isMap(node) ? repeatedKeys(node) : []) {
-        const message = warn
-          ? `the key ${JSON.stringify(value)} is repeated, and its last value counts: delete one`
-          : 'this is not YAML: Map keys must be unique';
+        const message = warn ? describeRepeated(value) : 'this is not YAML: Map keys must be unique';
         found.doubts.push({ offset: range?.[0] ?? 0, message });
       }
       if (!isScalar(node)) return;
@@ -109,4 +107,11 @@ function inspect({ document }: YamlSource, { warn, interpret }: Dialect): Findin
     },
   });
   return found;
+}
+
+/** The parser's key for `<<` is a symbol. */
+function describeRepeated(key: unknown): string {
+  return typeof key === 'symbol'
+    ? '<< is repeated, and programs differ in which map wins: write <<: [*a, *b], where the first wins'
+    : `the key ${JSON.stringify(key)} is repeated, and its last value counts: delete one`;
 }
