@@ -79,6 +79,9 @@ for (const [prefix, bits, option] of [
     const { order, take, exchange } = b.open();
     t.strictSame([await order('take'), await order('keep')], [{ isHeld: false }, { isHeld: false }]);
     await a.machine.ip(`address add ${address} dev eth0 ${option}`);
+    // The kernel takes an IPv6 address into use only after the command has ended.
+    const localRoutes = () => a.machine.ip('route show table all type local');
+    await until('the address is in use', async () => (await localRoutes()).includes(address));
     t.strictSame(await take(), { isHeld: false, mac: '02000000000a' });
     await a.machine.ip(`address delete ${address}/${bits} dev eth0`);
     await a.machine.ip(`neighbour add ${address} dev eth0 lladdr 02:00:00:00:00:99 nud stale`);

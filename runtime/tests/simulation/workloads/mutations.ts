@@ -11,8 +11,8 @@ function bug(name: string, patch: Patch): Mutation {
 export const mutations: readonly Mutation[] = [
   bug('the pods of a machine that is only cut off are deleted by force', {
     file: 'runtime/kubernetes/controllers/pods/plan-pod-end.ts',
-    find: "if (isDeleted && (node === '' || unserved.has(node)))",
-    replace: 'if (isDeleted)',
+    find: "if (isDeleted(pod) && (node === '' || unserved.has(node)))",
+    replace: 'if (isDeleted(pod))',
   }),
   bug('the pods of a removed machine stay', {
     file: 'runtime/kubernetes/controllers/pods/plan-pod-end.ts',
@@ -51,8 +51,8 @@ export const mutations: readonly Mutation[] = [
   }),
   bug('the garbage collector keeps objects whose owner is gone', {
     file: 'runtime/kubernetes/controllers/garbage/collect-garbage.ts',
-    find: "    absent.add(ref, uid);\n    return { state: 'gone', isUnseen: false };",
-    replace: "    return { state: 'there', isUnseen: false };",
+    find: "const [oldest = ''] = absent.add(",
+    replace: "return { state: 'there', isUnseen: false };\n    const [oldest = ''] = absent.add(",
   }),
   bug('a candidate takes the lease from a healthy leader', {
     file: 'runtime/datastore/exclusive-lease.ts',
