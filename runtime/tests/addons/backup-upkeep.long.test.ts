@@ -37,7 +37,8 @@ t.test('backups go on', { ...withNodes, timeout }, async (t) => {
     );
     for (const version of ['0.5.0', 'this version']) {
       const id = await run();
-      await trivet('backup file --force --strict');
+      // As docs/upgrading.md says, 0.5.0 reads only a file that is not encrypted.
+      await trivet(`backup file --force --strict${version === '0.5.0' ? ' --unencrypted' : ''}`);
       await node.killProgram('agent');
       for (const [from, to] of [
         [entry, held],
