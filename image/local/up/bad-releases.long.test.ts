@@ -176,7 +176,8 @@ root.test('a site undoes bad releases', { ...withNodes, timeout }, async (t) => 
     });
 
   await step('a slow but good release stays, until an operator consents to a rollback', async (t) => {
-    await up(next({ start: 'sleep 70', migration: 'true' }));
+    // A migration that calls nobody would prevent no rollback.
+    await up(next({ start: 'sleep 70', migration: 'until busybox wget -qO- web; do busybox sleep 1; done' }));
     await ended();
     await serves(version);
     t.notMatch((await trivet('status')).out, /rolled back/);

@@ -40,9 +40,9 @@ export async function startHelper({ containerd: { directory, host } }: Engine): 
   const server = net.createServer({ allowHalfOpen: true }, (connection) => {
     const answer = async (start: Buffer): Promise<object> => {
       try {
-        return await ask(
-          JSON.parse(String(Buffer.concat([start, await buffer(connection)]))) as HelperRequest,
-        );
+        // By default, reading to the end would close the connection before the answer.
+        const rest = await buffer(connection.iterator({ destroyOnReturn: false }));
+        return await ask(JSON.parse(String(Buffer.concat([start, rest]))) as HelperRequest);
       } catch (error) {
         const { code, message } = error as HelperError;
         return { ok: false, error: code, message };
