@@ -108,11 +108,14 @@ export function writeManifests({ paths }: Site, sets: readonly string[]): void {
       volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claimSpec }],
     },
   }));
-  // Other steps break these workloads on purpose, and the pruning is what the test is about.
+  // Other steps break these workloads on purpose, and the test renames them to see the pruning.
   const rules = rulesOf({
     stableSeconds: 3,
     trialSeconds: 10,
-    ignore: setNames.map((name) => `StatefulSet default/${name}`),
+    ignore: setNames.flatMap((name) => [
+      `StatefulSet default/${name}`,
+      `PersistentVolumeClaim default/data-${name}-0`,
+    ]),
   });
   const all = items.length > 0 ? [...items, rules] : [];
   writeFileSync(path.join(paths.system, manifestsFile), JSON.stringify({ items: all }));
