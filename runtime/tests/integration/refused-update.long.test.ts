@@ -154,7 +154,9 @@ t.test('trivet install sees what the running agent has just stored', { timeout }
   const machine = { at: (file: string) => path.join(node.directory, files[file] ?? file) };
   node.start();
   await until('the node takes a write', () => node.put('door', 'sesame'), 120);
-  await t.rejects(requireNoObstacle(machine), /First update every machine/);
+  // A new leader takes writes a moment before it has stored its list of members.
+  const refusal = () => requireNoObstacle(machine).then(() => null, String);
+  t.match(await until('the site is refused', refusal, 10), /First update every machine/);
   await node.stop('SIGTERM');
   node.runBy(fifth);
   node.start();

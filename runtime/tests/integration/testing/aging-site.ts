@@ -1,10 +1,13 @@
 /** Three agents with addons, a CronJob and an Ingress, whose clocks follow a `Calendar`. */
+import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
+import net from 'node:net';
 import path from 'node:path';
 import type { Test } from 'tap';
 import { openCache } from '../../../../image/base/cache/cache.ts';
 import { provideAddonImages } from '../../../../image/local/up/node-programs.ts';
 import { objectOf } from '../../../components/ingress/testing/objects.ts';
+import { forwardingTable } from '../../../kubernetes/network/boundary/forwarding-rules.ts';
 import { homeEnvironment, kubectlCommand, runtimeCommand } from '../../../testing/commands.ts';
 import { freePorts } from '../../../testing/free-ports.ts';
 import { until } from '../../../testing/until.ts';
@@ -28,17 +31,31 @@ const objects = [
   }),
 ];
 
+/** Stands in for the helper, through which each machine with images writes its firewall. */
+async function acceptRules(t: Test, directory: string): Promise<string> {
+  const socket = path.join(directory, 'helper');
+  const answer = { ok: true, text: `${forwardingTable} 1\n` };
+  const server = net.createServer((connection) => {
+    connection.on('error', () => {}).resume();
+    connection.end(`${JSON.stringify(answer)}\n`);
+  });
+  t.teardown(() => void server.close());
+  await once(server.listen(socket), 'listening');
+  return socket;
+}
+
 /** `founder` makes the CA. All machines then run the previous release, and at last this version. */
 export async function foundSite(t: Test, founder: string, previous: string) {
   const calendar = openCalendar(t);
   const { home, publicKey } = makePerson(t, 'ada');
   const images = await provideAddonImages(openCache());
+  const helper = await acceptRules(t, home);
   const free = await freePorts(9);
   const portsOf = (index: number) => {
     const [metrics = 0, dashboard = 0, registry = 0] = free.slice(3 * index);
     return { metrics, dashboard, registry };
   };
-  const more = { operators: [{ name: 'ada', key: publicKey }], containers: { images } };
+  const more = { operators: [{ name: 'ada', key: publicKey }], containers: { images, helper } };
   const nodes = await makeNodes(t, {
     size: 3,
     api: true,
