@@ -8,6 +8,7 @@ import { openCache } from '../../../../image/base/cache/cache.ts';
 import { provideAddonImages } from '../../../../image/local/up/node-programs.ts';
 import { objectOf } from '../../../components/ingress/testing/objects.ts';
 import { forwardingTable } from '../../../kubernetes/network/boundary/forwarding-rules.ts';
+import { Command } from '../../../testing/command.ts';
 import { homeEnvironment, kubectlCommand, runtimeCommand } from '../../../testing/commands.ts';
 import { freePorts } from '../../../testing/free-ports.ts';
 import { until } from '../../../testing/until.ts';
@@ -44,7 +45,7 @@ async function acceptRules(t: Test, directory: string): Promise<string> {
   return socket;
 }
 
-/** `founder` makes the CA. All machines then run the previous release, and at last this version. */
+/** `founder` makes both CAs. All machines then run the previous release, and at last this version. */
 export async function foundSite(t: Test, founder: string, previous: string) {
   const calendar = openCalendar(t);
   const { home, publicKey } = makePerson(t, 'ada');
@@ -79,6 +80,14 @@ export async function foundSite(t: Test, founder: string, previous: string) {
 
   for (const node of nodes) node.start();
   await untilHighlyAvailable(nodes, 120);
+  const asFounder = new Command('trivet', [founder], { cwd: home, env, suffix: ['--server', first.address] });
+  const words = `kubeconfig --api-port ${first.apiPort} --force --out founder`;
+  await until('the founder gives a kubeconfig', () => asFounder.output(words).then(() => true));
+  const kubectl = kubectlCommand(path.join(home, 'founder'), env);
+  const list = write('objects', JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects }));
+  await until('the objects exist', () => kubectl.output(`apply --validate=false -f ${list}`));
+  await asFounder.output('enable certificates');
+  await until('the site has its CA', () => kubectl.output('get secret shop'));
   await Promise.all(nodes.map((node) => node.stop('SIGTERM')));
   for (const node of nodes) {
     node.runBy(previous);
@@ -86,10 +95,6 @@ export async function foundSite(t: Test, founder: string, previous: string) {
   }
   await untilHighlyAvailable(nodes, 120);
   const original = await until('the operator gets a kubeconfig', () => newKubeconfig('original'));
-  const list = write('objects', JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects }));
-  await until('the objects exist', () => original.kubectl.output(`apply --validate=false -f ${list}`));
-  await operate('enable certificates');
-  await until('the site has its CA', () => original.kubectl.output('get secret shop'));
 
   const repository = path.join(first.directory, 'backups');
   mkdirSync(repository);
