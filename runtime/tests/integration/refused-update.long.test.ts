@@ -6,6 +6,8 @@ import t, { type Test } from 'tap';
 import { releasedCommits } from '../../../image/dev/released-versions.ts';
 import { protocol } from '../../base/protocol.ts';
 import { requireNoObstacle } from '../../cli/install-obstacles.ts';
+import { readRoster } from '../../cluster/members/roster.ts';
+import { readStoppedState } from '../../datastore/read-stopped.ts';
 import { installPaths } from '../../machine/install/paths.ts';
 import { Command } from '../../testing/command.ts';
 import { trivetAt } from '../../testing/commands.ts';
@@ -154,9 +156,12 @@ t.test('trivet install sees what the running agent has just stored', { timeout }
   const machine = { at: (file: string) => path.join(node.directory, files[file] ?? file) };
   node.start();
   await until('the node takes a write', () => node.put('door', 'sesame'), 120);
-  // A new leader takes writes a moment before it has stored its list of members.
-  const refusal = () => requireNoObstacle(machine).then(() => null, String);
-  t.match(await until('the site is refused', refusal, 10), /First update every machine/);
+  // Data without members is no site yet.
+  await until('the leader has stored its members', async () => {
+    using state = await readStoppedState(node.dataDirectory);
+    return state !== null && readRoster(state.view).length > 0;
+  });
+  await t.rejects(requireNoObstacle(machine), /First update every machine/);
   await node.stop('SIGTERM');
   node.runBy(fifth);
   node.start();
