@@ -13,6 +13,7 @@ import { operatorWords } from '../../../image/local/up/testing/local-commands.ts
 import { upCluster, withNodes } from '../../../image/local/up/testing/up-cluster.ts';
 import { killInside } from '../../base/private-host/private-host.ts';
 import { version } from '../../base/version.ts';
+import { Command } from '../../testing/command.ts';
 import { runtimeCommand } from '../../testing/commands.ts';
 import { until } from '../../testing/until.ts';
 import { unpackReleasedProgram } from './testing/released.ts';
@@ -27,7 +28,7 @@ t.test(
   'a site that began with 0.2.0 is updated from 0.5.0 unchanged',
   { ...withNodes, timeout },
   async (t) => {
-    const { nodes, kubectl, renewAccess, endpoints, paths } = await upCluster(t, 3);
+    const { nodes, kubectl, endpoints, paths } = await upCluster(t, 3);
     const [first, second, third] = nodes as [LocalNode, LocalNode, LocalNode];
     const at = (node: LocalNode): string =>
       `--server=https://127.0.0.1:${endpoints[nodes.indexOf(node)]!.apiPort}`;
@@ -94,7 +95,18 @@ t.test(
       await runReleased(node, '0.2.0');
     }
     rmSync(`${paths.keys}/known-clusters`, { recursive: true });
-    await renewAccess();
+    // This version's command line does not talk to 0.2.0.
+    const previous = new Command('trivet', [`${first.disk}/trivet-${releasedCommits['0.5.0']}`]);
+    const words = [
+      'kubeconfig',
+      '--force',
+      '--out',
+      paths.kubeconfig,
+      ...operatorWords({ endpoints, paths }),
+    ];
+    await until('the site gives a kubeconfig', () =>
+      previous.output([...words, '--api-port', String(endpoints[0]!.apiPort)]).then(() => true),
+    );
     for (const node of nodes) await untilRuns(node, ' Ready');
     await kubectl(
       ['apply', '-f', '-'],
