@@ -49,7 +49,12 @@ spec:
   template:
     metadata: { labels: { app: scanner } }
     spec:
-      containers: [{ name: scanner, image: "trivet.local/busybox:1", command: [sh, -c, sleep 9999] }]
+      containers:
+        - name: scanner
+          image: trivet.local/busybox:1
+          command: [sh, -c, sleep 9999]
+          # Without a limit, the update from 0.5.0 is refused for a workload that has run since 0.2.0.
+          resources: { limits: { memory: 32Mi } }
 ---
 apiVersion: v1
 kind: Service
