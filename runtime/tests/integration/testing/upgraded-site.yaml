@@ -39,7 +39,12 @@ spec:
     metadata: { labels: { app: shop } }
     spec:
       hostUsers: false
-      containers: [{ name: shop, image: "trivet.local/busybox:1", command: [sh, -c, sleep 9999] }]
+      containers:
+        - name: shop
+          image: trivet.local/busybox:1
+          command: [sh, -c, sleep 9999]
+          # Without a limit, the update from 0.5.0 is refused for a workload that has run since 0.2.0.
+          resources: { limits: { memory: 32Mi } }
 ---
 apiVersion: apps/v1
 kind: DaemonSet
@@ -53,7 +58,6 @@ spec:
         - name: scanner
           image: trivet.local/busybox:1
           command: [sh, -c, sleep 9999]
-          # Without a limit, the update from 0.5.0 is refused for a workload that has run since 0.2.0.
           resources: { limits: { memory: 32Mi } }
 ---
 apiVersion: v1
