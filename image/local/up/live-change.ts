@@ -81,7 +81,7 @@ export function exchangeFiles(
   const unused = earlier.filter(
     ({ isEarlier, names }) => isEarlier && !names.some((name) => wanted.includes(name)),
   );
-  for (const one of earlier) fs.writeFileSync(markOf(one), '');
+  for (const one of earlier) if (!one.isEarlier) fs.writeFileSync(markOf(one), String(Date.now()));
   for (const one of kept) fs.rmSync(markOf(one), { force: true });
   const retired = fs.mkdtempSync(path.join(system, 'retired-'));
   for (const { folder } of [...unused, ...replaced])

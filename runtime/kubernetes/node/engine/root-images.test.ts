@@ -73,3 +73,9 @@ t.test('readRootImages also reads the images of an installed engine', async (t) 
   const directory = t.testdir({ engine: { images: { pause: entries(pause) } } });
   t.match(readRootImages(path.join(directory, 'images')).images, [{ name: pause.reference }]);
 });
+
+t.test('a name that only replaced images have means the one that was replaced last', async (t) => {
+  const replaced = (earlier: string) => ({ ...entries(pause), earlier });
+  const directory = t.testdir({ a: replaced('900'), b: replaced('2000'), c: replaced('1000') });
+  t.match(readRootImages(directory), { images: [{ directory: path.join(directory, 'b/rootfs') }] });
+});

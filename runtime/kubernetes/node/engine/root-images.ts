@@ -9,6 +9,7 @@
  */
 import { createHash } from 'node:crypto';
 import path from 'node:path';
+import { readTextIfPresent } from '../../../base/files/durable.ts';
 import {
   existsSync,
   lstatSync,
@@ -42,9 +43,13 @@ export interface RootImages {
   readonly problems: readonly string[];
 }
 
-/** `trivet up` puts this file into the directory of a replaced image. Other images take over its names. */
+/**
+ * `trivet up` puts this file into the directory of a replaced image, with the time in milliseconds. Present
+ * images take over its names, and so do those that were replaced later.
+ */
 export const earlierMark = 'earlier';
 const isEarlier = (place: string): boolean => existsSync(path.join(place, earlierMark));
+const replacedAt = (place: string): number => Number(readTextIfPresent(path.join(place, earlierMark)));
 
 const supportedFormat = 1;
 /** A name with a registry and a tag. Without a registry, containerd would use Docker's. */
@@ -58,7 +63,8 @@ export function readRootImages(directory: string): RootImages {
   const problems: string[] = [];
   // The archive of `trivet install --engine` brings the images of addons.
   const places = [directory, path.join(directory, '../engine/images')].flatMap(entriesOf);
-  for (const place of [...places.filter((one) => !isEarlier(one)), ...places.filter(isEarlier)]) {
+  const earlier = places.filter(isEarlier).sort((a, b) => replacedAt(b) - replacedAt(a));
+  for (const place of [...places.filter((one) => !earlier.includes(one)), ...earlier]) {
     try {
       const { aliases: names, ...image } = readImage(place);
       const other = images.find(({ name }) => name === image.name);
