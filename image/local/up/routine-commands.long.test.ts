@@ -50,7 +50,7 @@ function application(name: string, node: string, selector = {}): string {
 }
 
 t.test('routine commands keep the data of local volumes', { ...withNodes, timeout }, async (t) => {
-  const { nodes, kubectl } = await upCluster(t, 3, 'test', busyboxRecipe, { hasSlots: true });
+  const { nodes, kubectl, renewAccess } = await upCluster(t, 3, 'test', busyboxRecipe, { hasSlots: true });
   const [one, , three] = nodes as [LocalNode, LocalNode, LocalNode];
   const trivet = (words: string, node = one) =>
     trivetAt({ socket: socketOf(node) })
@@ -110,6 +110,12 @@ t.test('routine commands keep the data of local volumes', { ...withNodes, timeou
     out: /only usable copy of default.tied\n.*keep them/s,
   });
   t.notMatch(removal.out, /default.till|factory reset/);
+  await until(
+    'the removal has replaced the CA',
+    async () => (await askAgent(socketOf(one), 'ca', { action: 'status' })).waitingFor === null,
+    180,
+  );
+  await renewAccess();
   t.equal(await rows(), '25', 'the data has moved');
   t.match(await nodeOf('till'), /^node-[12]$/);
 });
