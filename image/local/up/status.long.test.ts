@@ -76,8 +76,9 @@ root.test('the status and the logs explain a site', { ...withNodes, timeout }, a
       '--node',
       node,
     );
+  await shows(/^serving\n/, 'logs', 'web');
   t.match(await trivet('logs', 'pod', 'typo'), { code: 1, err: /No log of a deleted pod "typo"/ });
-  for (const words of [['pod'], ['pod', 'A/b/c'], ['pod', 'web', '--follow'], ['pods', 'web'], ['web']]) {
+  for (const words of [['pod'], ['pod', 'A/b/c'], ['pod', 'web', '--follow'], ['pods', 'web']]) {
     const { code, err } = await trivet('logs', ...words);
     t.equal(code, 2, err);
   }
