@@ -121,7 +121,7 @@ async function restoreSite({ site }: Run): Promise<void> {
     await Promise.all(site.nodes.map(replaceCard));
     await first.start();
     await until('the blank machine answers', () => statusOf(first));
-    await site.trivet('restore objects --confirm test');
+    await site.trivet(`restore objects --identity ${site.paths.keys}/operator.key --confirm test`);
     await untilLeading(localCluster([first]));
   });
 }

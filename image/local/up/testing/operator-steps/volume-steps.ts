@@ -151,7 +151,9 @@ async function restoreClaim({ site, ledger, saved, random }: Run): Promise<unkno
   const { home, name } = partsOf(claim);
   await site.api('DELETE', `${home}/pods/${name}`);
   await until('the pod is gone', async () => (await site.api('GET', `${home}/pods/${name}`)) === null);
-  await site.trivet(`restore claims --claim ${claim} --confirm test`);
+  await site.trivet(
+    `restore claims --identity ${site.paths.keys}/operator.key --claim ${claim} --confirm test`,
+  );
   ledger.fill(claim, records);
   return ledger.forgive(replaced);
 }
