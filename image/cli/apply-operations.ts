@@ -22,6 +22,9 @@ export const applyOperations: readonly FleetOperation[] = [
       withRule(['--allow-removal', 'Also remove addons, data, and objects that may be in use'], {
         excludes: ['--pause'],
       }),
+      withRule(['--now', 'Let the sites apply the release at once, and not in their next window'], {
+        excludes: ['--pause'],
+      }),
       withRule(['--overwrite', 'Replace revisions that this checkout lacks'], { excludes: ['--pause'] }),
       withRule(
         [

@@ -40,6 +40,7 @@ async function apply(directory: string, input: Input): Promise<Words> {
     isDryRun,
     force: input.flag('force'),
     overwrite: input.flag('overwrite'),
+    isUrgent: input.flag('now'),
     allowRemoval: input.flag('allowRemoval'),
     waves: { action, rules },
     warn,

@@ -165,6 +165,8 @@ export type TrialFailure =
 export interface RolloutAnswer {
   /** The URLs of the update sources that the machines' images name. */
   readonly sources: readonly string[];
+  /** After `now`: the origins of the releases that have waited for a window. */
+  readonly begun?: readonly string[];
   readonly paused: boolean;
   /** The highest version that an operator allows; null if there is no limit. */
   readonly pin: string | null;

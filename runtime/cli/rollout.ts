@@ -40,12 +40,14 @@ function formatDone(operation: RolloutOperation, version: string | undefined, an
     pin: `The cluster installs no version above ${version}. To end this: trivet update unpin`,
     unpin: 'The cluster installs every new version again.',
   };
-  const { sources } = answer;
+  const { sources, begun = [] } = answer;
+  const releases = begun.map((origin) => `The release of ${origin} begins now.\n`).join('');
+  if (releases !== '' && sources.length === 0) return releases;
   const note =
     sources.length > 0
       ? ''
       : 'No machine has an update source yet: name one in the recipe (update.source).\n';
-  return `${done[operation]}\n${note}`;
+  return `${releases}${done[operation]}\n${note}`;
 }
 
 /** Returns lines for `trivet update status`. */

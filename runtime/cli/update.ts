@@ -255,7 +255,7 @@ async function showStatus(agent: AgentAddress, input: Input): Promise<void> {
     // The lines of the cluster have the verdicts on its images.
     ...(releases ?? [])
       .filter(({ list }) => list !== 'image' || cluster === null)
-      .flatMap(({ verdicts }) => verdicts.map(describeVerdict)),
+      .flatMap(({ verdicts, schedule }) => verdicts.map(describeVerdict).concat(schedule ?? [])),
   ];
   const json = { ...system, cluster, releases: releases ?? [], areReleasesKnown: releases !== null };
   printText(input, json, `${lines.join('\n')}\n`);

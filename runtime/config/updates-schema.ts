@@ -25,7 +25,7 @@ export const updatesSchema = z.strictObject({
     .max(20)
     .default([])
     .describe(
-      'When machines may restart for an update, such as `sat,sun 02:00-05:00`. If no window is set, they may restart at any time. A cluster of one or two machines updates itself only in windows, because a restart interrupts its service.',
+      'When machines may restart for an update, and releases from a fleet or a manifest source may begin, such as `sat,sun 02:00-05:00`. If no window is set, both may happen at any time. A cluster of one or two machines updates itself only in windows, because a restart interrupts its service.',
     ),
   timeZone: z
     .string()

@@ -32,6 +32,8 @@ export interface PublishOptions {
   /** Turns every refusal into a warning, except those of a rollout, and publishes for unchanged sites too. */
   readonly force: boolean;
   readonly overwrite?: boolean;
+  /** The release waits for no window, also at sites for which it is published already. */
+  readonly isUrgent?: boolean;
   readonly allowRemoval?: boolean;
   readonly waves?: WavesRequest;
   readonly environment?: NodeJS.ProcessEnv;
@@ -92,8 +94,11 @@ export async function publishConfiguration(directory: string, options: PublishOp
   const step = await stepRevision(waves, { stored, compared, revision, read });
   // Publishing again in each step would restart the trials for which the rollout waits.
   const isForced = force && step.observation === null;
+  if (options.isUrgent && step.stored) step.stored.isUrgent = true;
+  const isUrgent = Boolean(options.isUrgent || (step.observation && step.stored?.isUrgent));
+  const mayWait = ({ source }: Comparison) => isUrgent && source.urgent !== source.revision;
   const due = compared.filter((one) =>
-    step.held.has(one) ? one.changesReaders : isForced || !one.isCurrent,
+    step.held.has(one) ? one.changesReaders : isForced || !one.isCurrent || mayWait(one),
   );
   const changed = due.map((one) => ({
     site: one.site.name,
@@ -106,7 +111,7 @@ export async function publishConfiguration(directory: string, options: PublishOp
   for (const { site } of due) site.published = { revision };
   writeFleet(directory, fleet);
   if (step.stored) await writeRollout(access, lock, step.stored);
-  await upload({ ...run, force: isForced }, lock, due, result);
+  await upload({ ...run, force: isForced, isUrgent }, lock, due, result);
   if (step.stored) await writeProgress(lock, step.stored, step.stored.digests.length - step.held.size);
   else if (waves.action !== 'step') await clearProgress(lock);
   return result;
@@ -167,7 +172,7 @@ async function upload(
 }
 
 async function configurationOf(
-  { access, renderer, force }: Run,
+  { access, renderer, force, isUrgent }: Run,
   comparison: Comparison,
   { revision, commit, step }: Published,
 ): Promise<Configuration> {
@@ -180,6 +185,7 @@ async function configurationOf(
     author: access.person.name,
     siteKey: firstKeyOf(site),
     forced: force ? revision : comparison.source.forced,
+    urgent: isUrgent && !step.held.has(comparison) ? revision : comparison.source.urgent,
     rollout: step.held.size > 0 ? step.stored?.revision : undefined,
   };
   if (!step.held.has(comparison)) return { ...content, revision, source };

@@ -104,10 +104,19 @@ function warningReasons(report: Report, published: number | null): readonly stri
   const isBehind =
     hasQuorum && published !== null && !(configuration?.isApplied && configuration.revision >= published);
   const trial = configuration?.revision === published ? describeTrial(trialOf(report)) : null;
+  const isScheduled = configuration?.revision === published && waitsForWindow(report);
   return [
     ...titlesOf(report, 'warning'),
-    ...(isBehind ? [`Revision ${published} of the configuration is ${trial ?? 'not applied yet'}.`] : []),
+    ...(isBehind && !isScheduled
+      ? [`Revision ${published} of the configuration is ${trial ?? 'not applied yet'}.`]
+      : []),
   ];
+}
+
+/** Whether the release of the site's configuration waits for a window. */
+export function waitsForWindow({ configuration, problems }: Report): boolean {
+  const release = `Release ${originOf(configuration?.release ?? configuration?.revision ?? 0)}`;
+  return problems.some(({ code, subject }) => code === 'ReleaseScheduled' && subject === release);
 }
 
 /** The outcome of a release's trial, or ''. The default is the release of the site's configuration. */

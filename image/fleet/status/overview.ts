@@ -1,6 +1,12 @@
 /** Finds what sites have in common: problems, container images and revisions. Pure. */
 import { shortImage } from '../../../runtime/components/dashboard/page/format.ts';
-import { needsAttention, type SiteState, type SiteStatus, siteStates } from './assess-site.ts';
+import {
+  needsAttention,
+  type SiteState,
+  type SiteStatus,
+  siteStates,
+  waitsForWindow,
+} from './assess-site.ts';
 
 export interface SharedProblem {
   readonly state: SiteState;
@@ -17,6 +23,8 @@ export interface ApplicationSpread {
 
 export interface RevisionSpread {
   readonly revision: number;
+  /** The sites that have it, and wait for their windows. */
+  readonly scheduled: number;
   /** The number of sites for which it is the last published one. */
   readonly sites: number;
   readonly applied: number;
@@ -75,6 +83,9 @@ export function spreadRevisions(sites: readonly SiteStatus[]): readonly Revision
     .filter(([revision]) => revision > 0)
     .map(([revision, same]) => ({
       revision,
+      scheduled: same.filter(
+        ({ report }) => report?.configuration?.revision === revision && waitsForWindow(report),
+      ).length,
       sites: same.length,
       applied: same.filter(
         ({ report }) => report?.configuration?.revision === revision && report.configuration.isApplied,

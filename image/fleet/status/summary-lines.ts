@@ -16,7 +16,8 @@ export function releaseLines(
   maxApplications: number,
 ): readonly (readonly [term: string, text: string])[] {
   const applied = revisions.map(
-    (one) => `${one.revision} (applied at ${one.applied} of ${count(one.sites, 'site')})`,
+    (one) =>
+      `${one.revision} (applied at ${one.applied} of ${count(one.sites, 'site')}${one.scheduled > 0 ? `, scheduled at ${one.scheduled}` : ''})`,
   );
   const hidden = applications.length - maxApplications;
   return [

@@ -108,6 +108,11 @@ export class Bucket {
     this.#signal = signal;
   }
 
+  /** Whether `now` knows the server's time. */
+  get hasAnswered(): boolean {
+    return this.#epoch !== null;
+  }
+
   /** The time on the server's clock, in milliseconds since 1970. Before its first answer: on our own. */
   now(): number {
     const own = this.#clock.wallNow();

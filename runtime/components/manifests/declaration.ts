@@ -42,6 +42,10 @@ export const manifests = {
       severity: 'info',
       help: 'A release no longer uses a PVC with data. [Keep it or delete it](volumes.md#pvcs-that-a-release-drops).',
     },
+    ReleaseScheduled: {
+      severity: 'info',
+      help: 'A release [waits for the next window](releases.md#opening-hours). `trivet update now` applies it at once.',
+    },
     ReleaseWaiting: {
       command: 'trivet update status',
       help: 'A release waits for a backup, a snapshot, an image, a Job or a locked disk. The message names it.',

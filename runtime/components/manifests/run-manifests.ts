@@ -10,6 +10,7 @@ import { messageOf } from '../../base/message-of.ts';
 import { type Problem, problemOf } from '../../base/problems/problem.ts';
 import type { Input } from '../../base/repeat.ts';
 import { repeat, Trigger } from '../../base/repeat.ts';
+import { stringifyJson } from '../../kubernetes/api/schemas/json-text.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { labelDroppedClaims } from './apply/dropped-claims.ts';
@@ -30,7 +31,7 @@ import {
   unprovenOf,
   unprovenRelease,
 } from './state/state.ts';
-import { recordOf } from './state/stored-trial.ts';
+import { loadRelease, recordOf } from './state/stored-trial.ts';
 import { type Offer, TrialStore } from './state/trial-store.ts';
 import { AppliedList } from './trial/applied-list.ts';
 import type { Assessment } from './trial/assess-release.ts';
@@ -47,6 +48,8 @@ export interface ManifestsOptions extends KeeperOptions {
   /** Announces changes of `list`, which is also read regularly. */
   readonly watches?: readonly Input[];
   readonly site: TrialSite;
+  /** Returns why no new release may begin at this time of day, as a sentence; otherwise null. */
+  readonly closedWindow?: () => string | null;
   /** Set if new manifests arrive with a restart of a machine. */
   readonly restarts?: {
     readonly calmSeconds: number;
@@ -98,6 +101,7 @@ class ReleaseFollower {
   /** Fires when a pod may wait for the next step, or a Job has ended for which objects may wait. */
   readonly changes = new Trigger();
   #offer: Offer | null = null;
+  #comparison = { ids: '', isRevert: false };
   #applied: AppliedList | null = null;
   #preparation: Preparation | null = null;
   #differences: Differences = new Map();
@@ -274,6 +278,8 @@ class ReleaseFollower {
       ...times,
       ...((await this.#preparation?.look(release, list, moment)) ?? unprepared),
       offered: release,
+      closedWindow: this.#context.closedWindow?.() ?? undefined,
+      isRevert: await this.#isRevert(state, offer),
       request: this.#store.request,
       ledSeconds: this.#ledSeconds,
       restedSeconds: this.#workEnd === null || assessment.isWorking ? null : this.#ledSeconds - this.#workEnd,
@@ -282,10 +288,24 @@ class ReleaseFollower {
     };
   }
 
+  /** Whether somebody has published the earlier manifests again, which is a rollback. */
+  async #isRevert(state: TrialState, { release, list }: Offer): Promise<boolean> {
+    const { client, inventory, closedWindow } = this.#context;
+    const back = unprovenOf(state) ? state.good : state.previous;
+    if (!closedWindow || back === null || release.id === appliedRelease(state).id) return false;
+    const ids = `${back.id} ${release.id}`;
+    if (ids !== this.#comparison.ids) {
+      const earlier = await loadRelease(client, inventory, back.id);
+      const contentOf = (one: ManifestList | null) => stringifyJson([one?.objects, one?.settings]);
+      this.#comparison = { ids, isRevert: contentOf(earlier) === contentOf(list) };
+    }
+    return this.#comparison.isRevert;
+  }
+
   #track(state: TrialState, look: TrialObservation): TrialState {
     const { restarts } = this.#context;
     if (state.trial !== null) return state;
-    const isDisturbed = restarts?.isDisturbed() || look.offered.id !== state.good.id;
+    const isDisturbed = restarts?.isDisturbed() || (look.offered.id !== state.good.id && !state.scheduled);
     const { baseline, differences } = trackBaseline(state.baseline, this.#differences, look, isDisturbed);
     this.#differences = differences;
     return { ...state, baseline };

@@ -2,20 +2,12 @@
  * Notices an index that does not change any more. A web server or a proxy can keep security updates from a
  * cluster by serving an old index for ever, and no signature prevents that (a freeze attack). Pure.
  */
+import { isClockSet } from '../windows.ts';
 import type { RolloutState } from './state.ts';
 
 const dayMilliseconds = 86_400_000;
 /** `status` warns when the index has not changed for more days than this. */
 export const maxIndexDays = 30;
-
-/**
- * This version of Trivet did not exist before this date. So a clock that shows an earlier time was never set.
- */
-const earliestMilliseconds = Date.UTC(2026, 11, 1);
-
-export function isClockSet(nowMilliseconds: number): boolean {
-  return nowMilliseconds >= earliestMilliseconds;
-}
 
 /** Returns the state after the cluster has read an index with this number. */
 export function withIndexNumber(

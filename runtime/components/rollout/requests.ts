@@ -11,6 +11,7 @@ import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { showUrl } from '../downloads/download-error.ts';
 import { imageInventory } from '../manifests/apply/inventory.ts';
+import { beginScheduled } from '../manifests/state/requests.ts';
 import { sendRequest, trialRef, type Verdict, verdictsIn } from '../manifests/state/verdicts.ts';
 import { factsIn } from '../nodes/system-facts.ts';
 import { explainSetback, setbacksOf } from './plan-fallback.ts';
@@ -30,7 +31,10 @@ export async function serveRollout(
   if (params.action === 'now' && params.retry) await retryVersions(client, null);
   if (params.action !== 'status')
     await changeStored(client, ({ state }) => ({ state: changed(state, params) }));
-  return describe(client);
+  return {
+    ...(await describe(client)),
+    ...(params.action === 'now' && { begun: await beginScheduled(client) }),
+  };
 }
 
 /** Makes the rollout and the application's trial forget the failures of one version, or of all. */

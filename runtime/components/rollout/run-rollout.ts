@@ -20,6 +20,7 @@ import type { RolloutCluster, RolloutMember } from '../nodes/rollout-cluster.ts'
 import { isDraining } from '../nodes/rollout-marks.ts';
 import { factsIn, type SourceFacts, type SystemFacts } from '../nodes/system-facts.ts';
 import { explainIncomplete, findOnlyCopies } from '../storage/incomplete-volumes.ts';
+import { explainClosed, type Windows } from '../windows.ts';
 import type { ReadCountedHealth } from './counted-health.ts';
 import type { DrainPlan } from './drain.ts';
 import { explainAge, withIndexNumber } from './index-age.ts';
@@ -31,7 +32,6 @@ import { departureOf, forSource, type RolloutState } from './state.ts';
 import { followState, minPauseMilliseconds } from './state-changes.ts';
 import { Stopwatch } from './stopwatch.ts';
 import { readStored, type StoredState, writeStored } from './stored-state.ts';
-import { explainClosed, type Windows } from './window.ts';
 
 export interface RolloutSettings extends Windows {
   readonly automatic: boolean;

@@ -11,6 +11,8 @@ const storedSchema = z.object({
   /** The revision with which it began. */
   revision: z.int(),
   rollout: waveRolloutSchema,
+  /** Whether `--now` holds for its further waves. */
+  isUrgent: z.boolean().optional(),
   /** The sites that it changes, each with the digest of its new settings and manifests. */
   digests: z.array(z.tuple([z.string(), z.string()])),
 });

@@ -31,6 +31,8 @@ export const configurationSchema = z.object({
       siteKey: z.string().optional(),
       /** The last revision that was published with `--force`, which runs the Jobs again. */
       forced: z.int().optional(),
+      /** The last revision that was published with `--now`. A release up to it waits for no window. */
+      urgent: z.int().optional(),
       /** The first revision of a rollout that was still holding sites back. */
       rollout: z.int().optional(),
     })

@@ -9,6 +9,7 @@ import { askAgent, isAdminError } from '../../../admin/client.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import { Semaphore } from '../../../kubernetes/node/pods/semaphore.ts';
 import { Pace } from '../../bucket/pace.ts';
+import { isClockSet } from '../../certificates/clock-is-set.ts';
 import type { Term } from '../../component.ts';
 import { fleetInventory, imageInventory, inventoryOf } from '../../manifests/apply/inventory.ts';
 import { reportedSources } from '../../manifests/read/source-status.ts';
@@ -22,6 +23,7 @@ import type { SiteKey } from '../format/site-key.ts';
 import type { ImageKeeper } from '../images/image-keeper.ts';
 import { type Accepted, isAcceptedBy, openAccepted, readRecord, writeRecord } from '../own-objects.ts';
 import type { SiteAccess } from '../site-identity.ts';
+import { closedWindowOf } from './closed-window.ts';
 import { ConfigurationSource } from './configuration-source.ts';
 import { readRevisions } from './plan-revisions.ts';
 import { namesIn, planSettings } from './plan-settings.ts';
@@ -72,7 +74,7 @@ export class ConfigurationFollower {
     if (stored !== null) void this.#context.images.step(site.bucket, stored.about.images ?? []);
     if (stored !== this.#kept?.stored || site !== this.#kept.site) {
       await this.#kept?.task?.stop();
-      this.#kept = { site, stored, task: stored && this.#keepApplied(site.key, stored) };
+      this.#kept = { site, stored, task: stored && this.#keepApplied(site, stored) };
     }
     await this.#writes.run(this.#kept, () => this.#writeSettings(site.key, stored?.about ?? null));
   }
@@ -89,8 +91,8 @@ export class ConfigurationFollower {
     );
   }
 
-  #keepApplied(key: SiteKey, { about, objects }: Stored<Accepted>): Task {
-    const { client, site } = this.#context;
+  #keepApplied({ key, bucket }: SiteAccess, { about, objects }: Stored<Accepted>): Task {
+    const { client, site, clock } = this.#context;
     const list = {
       objects,
       mayBeEmpty: true,
@@ -105,7 +107,18 @@ export class ConfigurationFollower {
     };
     // `step` repeats a write that fails, and reports it.
     const onApplied = () => this.#writeSettings(key, about).catch(() => {});
-    const options = { client, site, onApplied, inventories, inventory: fleetInventory, list: whenReady };
+    const bucketTime = () => (bucket.hasAnswered ? bucket.now() : null);
+    const now = () => (isClockSet(clock.wallNow()) ? clock.wallNow() : bucketTime());
+    const closedWindow = () => closedWindowOf(about, site.windows(), now());
+    const options = {
+      client,
+      site,
+      onApplied,
+      closedWindow,
+      inventories,
+      inventory: fleetInventory,
+      list: whenReady,
+    };
     return startTask(this.#context, (context) => runManifests(context, options));
   }
 }

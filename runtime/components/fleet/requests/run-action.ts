@@ -105,7 +105,12 @@ async function askAgent(agent: AdminClient, order: Order): Promise<Result> {
       return done(`The backup ${id} is complete.`);
     }
     case 'update': {
-      const { sources, offered } = await agent.request('update.rollout', { action: 'now', retry: force });
+      const {
+        sources,
+        offered,
+        begun = [],
+      } = await agent.request('update.rollout', { action: 'now', retry: force });
+      if (begun.length > 0) return done(`The release of ${begun.join(' and ')} begins now.`);
       if (sources.length === 0 && !offered)
         throw new Error('The site has no source of updates: its recipe must name one (docs/updates.md).');
       return done('The site looks for a new version, and installs it without waiting for a window.');

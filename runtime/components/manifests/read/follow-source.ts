@@ -15,6 +15,7 @@ import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { secretText } from '../../own-secret.ts';
+import { explainClosed } from '../../windows.ts';
 import { inventoryOf, namespace } from '../apply/inventory.ts';
 import { type ManifestsOptions, runManifests } from '../run-manifests.ts';
 import {
@@ -142,7 +143,7 @@ class SourceFollower {
     await this.#kept?.task.stop();
     this.#kept = null;
     if (stored === null) return;
-    const { client, inventories, site, source } = this.#context;
+    const { client, inventories, site, source, clock } = this.#context;
     const list = { origin: originOf(stored.about.revision), objects: stored.objects };
     const options = {
       client,
@@ -150,6 +151,7 @@ class SourceFollower {
       site,
       inventory: inventoryOf(source.name),
       list: async () => list,
+      closedWindow: () => explainClosed(site.windows(), clock.wallNow()),
     };
     this.#kept = { stored, task: startTask(this.#context, (context) => runManifests(context, options)) };
   }

@@ -1,6 +1,6 @@
 /** Describes the state of a list's releases for people. Pure. */
 
-import { type Problem, problemOf } from '../../../base/problems/problem.ts';
+import { headed, type Problem, problemOf } from '../../../base/problems/problem.ts';
 import { restoredClause } from '../rollback/restored-data.ts';
 import { returnableSets } from '../trial/outcomes.ts';
 import { retrySeconds } from '../trial/plan-trial.ts';
@@ -39,7 +39,17 @@ export function releaseProblems(state: TrialState, name: string): readonly Probl
       ...(log && { log }),
     });
   });
-  return [...problems, ...lateness(state), ...barredOffer(state)];
+  return [...problems, ...lateness(state), ...barredOffer(state), ...schedule(state)];
+}
+
+export function describeSchedule({ origin, reason }: NonNullable<TrialState['scheduled']>): string {
+  return `The release of ${origin} is scheduled. ${reason}`;
+}
+
+function schedule({ scheduled }: TrialState): readonly Problem[] {
+  return scheduled
+    ? [problemOf('ReleaseScheduled', `Release ${scheduled.origin}`, headed(describeSchedule(scheduled)))]
+    : [];
 }
 
 /** Says what each way back from a stopped release costs. */

@@ -14,7 +14,7 @@ import { listNameOf, reportedSources } from '../read/source-status.ts';
 import { examineData } from '../rollback/examine.ts';
 import { findObstacle, returnableSets, usableSnapshots } from '../trial/outcomes.ts';
 import type { TrialSite } from '../trial/trial-site.ts';
-import { adviseChoices, adviseKept } from './release-problems.ts';
+import { adviseChoices, adviseKept, describeSchedule } from './release-problems.ts';
 import { appliedRelease, type TrialState, unprovenOf, verdictsOf } from './state.ts';
 import { explainUnreadable, trialStateIn } from './stored-trial.ts';
 import { requestIn, sendRequest, type TrialRequest, trialRef, type Verdict } from './verdicts.ts';
@@ -26,6 +26,8 @@ export interface ListReleases {
   /** Whether the last request is still to be carried out. */
   readonly isPending: boolean;
   readonly verdicts: readonly Verdict[];
+  /** Sentences on a release that waits for a window. */
+  readonly schedule?: string;
 }
 
 export interface ReleaseAnswer {
@@ -76,6 +78,18 @@ export async function answerAboutReleases(
     );
   await sendRequest(client, chosen.inventory, request).catch(unavailable);
   return { lists: [describe({ ...chosen, request })], origin: request.origin };
+}
+
+/** Lets all releases begin that wait for a window. Returns their origins. Rejects with `ApiError`. */
+export async function beginScheduled(client: ApiClient): Promise<readonly string[]> {
+  const origins: string[] = [];
+  for (const { inventory, state } of await readLists(client, '')) {
+    if (state.scheduled === undefined) continue;
+    const { origin } = state.scheduled;
+    await sendRequest(client, inventory, { id: randomUUID(), action: 'retry', origin, reason: '' });
+    origins.push(origin);
+  }
+  return origins;
 }
 
 async function findDataObstacle(
@@ -208,6 +222,7 @@ function describe({ name, state, request }: NamedList): ListReleases {
       state.trial?.phase === 'undo' ||
       state.dataReturn !== undefined ||
       (request !== null && request.id !== state.handled),
+    ...(state.scheduled && { schedule: describeSchedule(state.scheduled) }),
     verdicts: verdictsOf(state).filter(({ origin }) => !outdated.has(origin)),
   };
 }

@@ -30,7 +30,10 @@ export type Verdict = z.infer<typeof verdictSchema>;
 const requestSchema = z.object({
   /** Each id is carried out once. */
   id: z.string(),
-  /** `retry` forgets the failures of this origin, or of all if it is ''. `accept` lets it pass. */
+  /**
+   * `retry` forgets the failures of this origin, or of all if it is ''. A named origin also waits for no
+   * window. `accept` lets it pass.
+   */
   action: z.enum(['undo', 'retry', 'accept']),
   origin: z.string(),
   reason: z.string(),

@@ -63,6 +63,7 @@ export async function simulateSite(t: Test, first: readonly ApiObject[], changes
     /** Asked after each write that changes an object. */
     chooseFault: (): Fault => null,
     isFull: false,
+    closedWindow: null as string | null,
     writes: 0,
     /** The origins that were applied, without repetitions in a row. */
     applied: [] as string[],
@@ -94,6 +95,7 @@ export async function simulateSite(t: Test, first: readonly ApiObject[], changes
       client: clientAs({ server: { handleAs }, userAgent: `${imageInventory}/1` }, masterUser),
       list: async () => site.offered,
       site: testSite(term, changes),
+      closedWindow: () => site.closedWindow,
       restarts: {
         calmSeconds: 10,
         isDisturbed: () => false,

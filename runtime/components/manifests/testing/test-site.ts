@@ -16,6 +16,7 @@ export function testSite(term: ControllerContext, changes: Partial<TrialSite> = 
       const all = workloads();
       return all && applicationProblems(all);
     },
+    windows: () => ({ windows: [], timeZone: 'UTC' }),
     absent: async () => [],
     awaitedImages: async () => [],
     backUp: () => Promise.reject(new Error('"backup" is not enabled.')),

@@ -39,6 +39,10 @@ export interface TrialObservation extends ReleaseLook {
   /** The release that the image, source or fleet offers now. */
   readonly offered: ReleaseRecord;
   readonly request: TrialRequest | null;
+  /** A sentence on why no window for releases is open. Missing if one is open, or if there are none. */
+  readonly closedWindow?: string | undefined;
+  /** Whether the offered release has the same objects as the release to which a rollback would lead. */
+  readonly isRevert?: boolean;
   /** The time that this leader has watched since its last observation. */
   readonly elapsedSeconds: number;
   /** The time that this leader has watched in all. It is 0 at the first observation. */

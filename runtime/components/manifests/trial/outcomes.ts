@@ -286,7 +286,8 @@ export function obey(before: TrialState, look: TrialObservation, request: TrialR
     }
     case 'retry': {
       const failures = state.failures.filter((one) => request.origin !== '' && !isMeant(one));
-      return state.trial?.phase === 'stopped' ? resume({ ...state, failures }) : { ...state, failures };
+      const next = { ...state, failures, ...(isMeant(look.offered) && { urgent: look.offered.id }) };
+      return state.trial?.phase === 'stopped' ? resume(next) : next;
     }
     case 'accept':
       // A barred offer can have the origin of the applied release, but other objects.

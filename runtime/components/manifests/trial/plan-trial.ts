@@ -38,6 +38,7 @@ import {
   withBarrier,
   withoutDataRule,
 } from './outcomes.ts';
+import { withSchedule } from './plan-window.ts';
 
 /** A release that is visibly at work gets this many times its `trialSeconds`. */
 const workFactor = 6;
@@ -62,7 +63,7 @@ export function planTrial(before: TrialState, look: TrialObservation): TrialStat
     look.changingTask && `${look.changingTask} has run, and may have changed data`,
   );
   const state = {
-    ...forgetRepaired(marked, look),
+    ...withSchedule(forgetRepaired(marked, look), look),
     barredOffer: isBarredFallback(marked, look) ? look.offered.origin : null,
   };
   const { trial } = state;
@@ -93,6 +94,7 @@ function considerOffer(state: TrialState, look: TrialObservation): TrialState {
     if (failure.outcome !== 'postponed' || pauseSeconds === undefined || trial !== null) return state;
     if (state.timers.waited < pauseSeconds) return count(state, look, pauseSeconds);
   }
+  if (state.scheduled) return state;
   return enter(state, { phase: 'prepare', release: offered, reason: '', unproven: unprovenOf(state) });
 }
 
@@ -114,6 +116,8 @@ function forgetWithdrawn(state: TrialState): TrialState {
 }
 
 function prepare(before: TrialState, trial: PreparingTrial, look: TrialObservation): TrialState {
+  // The next window begins anew, so that backup and snapshots are fresh.
+  if (before.scheduled) return resume(before);
   const { release } = trial;
   const state = count(before, look, imagesSeconds);
   const wait = (reason: string): TrialState => ({ ...state, trial: { ...trial, reason } });

@@ -15,12 +15,14 @@ import type { Contacts } from '../../contacts/calls.ts';
 import { awaitedImages } from '../../images/system/awaited-images.ts';
 import { followHealth, type ReadHealth } from '../../problems/follow-health.ts';
 import type { ReleaseSnapshots } from '../../release-snapshots.ts';
+import type { Windows } from '../../windows.ts';
 import { runChecks } from './http-checks.ts';
 import { readLastLines } from './last-lines.ts';
 
 export interface TrialSite {
   readonly clusterId: () => string;
   readonly health: ReadHealth;
+  readonly windows: () => Windows;
   /** Returns the machines that are offline, and the outside servers that cannot be reached. */
   readonly absent: () => Promise<readonly string[]>;
   /** Returns a sentence for each of these images that a machine still has to copy. */
@@ -63,6 +65,7 @@ export function openTrialSites(services: ComponentContext) {
         health ??= followHealth(services, term);
         return health();
       },
+      windows: () => services.config().updates,
       absent: async () => {
         const { nodes, problems = [] } = await services.status();
         return [

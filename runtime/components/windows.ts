@@ -1,16 +1,23 @@
 /**
- * Windows: the times at which machines may restart for an update, such as `sat,sun 02:00-05:00`. A window
- * that names no days is open every day. Pure.
+ * Windows: the times at which machines may restart for an update and releases may begin, such as
+ * `sat,sun 02:00-05:00`. A window that names no days is open every day. Pure.
  */
-import { readSchedule } from '../../kubernetes/controllers/cron-jobs/schedule.ts';
-import { isClockSet } from './index-age.ts';
+import { readSchedule } from '../kubernetes/controllers/cron-jobs/schedule.ts';
 
 const minuteMilliseconds = 60_000;
 const dayMinutes = 24 * 60;
+/**
+ * This version of Trivet did not exist before this date. So a clock that shows an earlier time was never set.
+ */
+const earliestMilliseconds = Date.UTC(2026, 11, 1);
 
 export interface Windows {
   readonly windows: readonly string[];
   readonly timeZone: string;
+}
+
+export function isClockSet(nowMilliseconds: number): boolean {
+  return nowMilliseconds >= earliestMilliseconds;
 }
 
 /** Returns why no window is open now, as a sentence. Returns null if one is open, or if there are none. */

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { explainClosed } from './window.ts';
+import { explainClosed } from './windows.ts';
 
 const at = (text: string): number => Date.parse(text);
 const isOpen = (windows: readonly string[], time: string, timeZone = 'UTC'): boolean =>
