@@ -38,18 +38,16 @@ export function copyOperatorKey(directory: string): string {
   return keys;
 }
 
+type Ports = Pick<Forward, 'peerPort' | 'apiPort'>;
+
 /** The arguments of the command that writes a kubeconfig for the API of a machine. */
-export function kubeconfigWords(
-  { peerPort, apiPort }: Forward,
-  file: string,
-  keys: string,
-): readonly string[] {
+export function kubeconfigWords({ peerPort, apiPort }: Ports, file: string, keys: string): readonly string[] {
   const server = ['--server', `127.0.0.1:${peerPort}`, '--api-port', String(apiPort)];
   return ['kubeconfig', ...server, '--keys', keys, '--out', file];
 }
 
 /** Writes a kubeconfig for the API of a machine. Rejects while the machine does not answer. */
-export async function writeKubeconfig(forward: Forward, file: string, keys: string): Promise<string> {
+export async function writeKubeconfig(forward: Ports, file: string, keys: string): Promise<string> {
   await trivet([...kubeconfigWords(forward, file, keys), '--force']);
   return file;
 }

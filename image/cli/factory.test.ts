@@ -108,7 +108,9 @@ t.test('trivet factory batch --machines gives each device its own settings', asy
   const settingsOf = (index: number): unknown => {
     const file = at('b1', 'bundles', devices[index].id, 'machine.yaml');
     t.equal(statSync(file).mode & 0o777, 0o600);
-    return parse(readFileSync(file, 'utf8'));
+    const { setUp, ...settings } = parse(readFileSync(file, 'utf8'));
+    t.match(setUp, { ssid: `setup-shop-${index + 1}`, password: /^\w{4}-\w{4}-\w{4}$/ });
+    return settings;
   };
   const link = { name: 'eth0', dhcp: false, addresses: ['192.0.2.11/24'], gateway: '192.0.2.1' };
   t.same(settingsOf(0), { hostname: 'shop-1', network: { interfaces: [link] } });

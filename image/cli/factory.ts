@@ -62,7 +62,7 @@ async function makeBatch(recipeFile: string, input: Input): Promise<void> {
     );
   const sites = input.text('sites');
   if (sites !== undefined) return await makeSites(recipeFile, sites, out, input);
-  const { name: clusterName, section: cluster } = await readCluster(recipeFile, keysOf(input));
+  const { name: clusterName, section: cluster, hasSetUpPage } = await readCluster(recipeFile, keysOf(input));
   const devices = planDevices({
     count: wholeNumber('--count', input.text('count')),
     first: wholeNumber('--first', input.text('first')) ?? 1,
@@ -72,7 +72,7 @@ async function makeBatch(recipeFile: string, input: Input): Promise<void> {
   });
   const key = await provideBatchKey(input.text('key') ?? defaultKeyFile);
   const manifest = await withProgress('devices written', (run) =>
-    writeBatch({ ...run, directory: out, clusterName, cluster, devices, key, now: new Date() }),
+    writeBatch({ ...run, directory: out, clusterName, cluster, devices, key, hasSetUpPage, now: new Date() }),
   );
   process.stdout.write(input.flag('json') ? formatJson(out, manifest, key) : formatMade(out, manifest, key));
 }
@@ -88,6 +88,7 @@ async function makeSites(recipeFile: string, file: string, directory: string, in
   const { sites, ignored } = readSites(
     await readInput(file, { what: 'The table of sites', code: 'factory', from: '.' }),
     file,
+    true,
   );
   if (sites.reduce((sum, { machines }) => sum + (machines ?? count), 0) > maxDevices)
     throw new BuildError(
@@ -98,15 +99,17 @@ async function makeSites(recipeFile: string, file: string, directory: string, in
     process.stderr.write(
       `warning: the column ${JSON.stringify(heading)} is not used. For a label, begin its heading with "label".\n`,
     );
-  const cluster = ((await readWithSecret(recipeFile, keysOf(input))).written.cluster ?? {}) as ClusterSection;
+  const { recipe, written } = await readWithSecret(recipeFile, keysOf(input));
+  const [cluster, hasSetUpPage] = [(written.cluster ?? {}) as ClusterSection, recipe.network.setUpPage];
   const key = await provideBatchKey(input.text('key') ?? defaultKeyFile);
   const files = await withProgress('sites written', (run) =>
-    writeSiteBatches(sites, { ...run, directory, fleet, count, cluster, key, now: new Date() }),
+    writeSiteBatches(sites, { ...run, directory, fleet, count, cluster, key, hasSetUpPage, now: new Date() }),
   );
   const lines = [
     `The fleet has ${sites.length} more sites. Their files are in ${directory}:`,
     '',
     '  SITE/bundles/ID          the configuration of one device: trivet flash IMAGE DEVICE --config FOLDER. Secret.',
+    '  SITE/labels/ID.svg       its label, with the password of the set-up page. Secret.',
     ...files,
     '',
     `The batches are signed with ${key.file}. Back it up: whoever has it can make devices for your clusters.`,
@@ -148,7 +151,7 @@ async function readWithSecret(recipeFile: string, keys: KeyPlace | undefined): P
 async function readCluster(
   recipeFile: string,
   keys: KeyPlace | undefined,
-): Promise<{ name: string; section: ClusterSection }> {
+): Promise<{ name: string; section: ClusterSection; hasSetUpPage: boolean }> {
   const { recipe, written } = await readWithSecret(recipeFile, keys);
   if (recipe.cluster === undefined)
     throw new BuildError(
@@ -160,7 +163,11 @@ async function readCluster(
       'recipe',
       `${recipeFile}: cluster: the devices of a batch need the secret of their cluster, and get their vouchers from this command: give neither "token" nor "voucher".`,
     );
-  return { name: recipe.cluster.name, section: written.cluster as ClusterSection };
+  return {
+    name: recipe.cluster.name,
+    section: written.cluster as ClusterSection,
+    hasSetUpPage: recipe.network.setUpPage,
+  };
 }
 
 async function readList(
@@ -213,7 +220,7 @@ function formatMade(directory: string, manifest: Manifest, key: BatchKey): strin
     `Batch ${batch} for the cluster "${cluster}", ${devices.length} devices, in ${directory}:`,
     '',
     '  bundles/ID               the configuration of one device: trivet flash IMAGE DEVICE --config FOLDER. Secret.',
-    '  labels/ID.svg            a label to stick on the device: id and fingerprint, nothing secret',
+    '  labels/ID.svg            a label to stick on the device: id, fingerprint and set-up password. Secret.',
     '  devices.csv, .json       all devices: id, name, serial number, fingerprint',
     '  manifest.json, .sig      the signed list of the devices',
     '  claim.json               admits the devices to an existing cluster: trivet vouchers claim FILE. Secret.',

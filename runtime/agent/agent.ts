@@ -27,6 +27,7 @@ import { type ConfigPaths, type LoadedConfig, loadConfig } from '../config/load.
 import { memberFile } from '../config/member-file.ts';
 import { explainOtherSystems } from '../machine/disks/other-systems.ts';
 import type { Saving } from '../machine/journal/save-regularly.ts';
+import { openPageProblems } from '../machine/network/open-page.ts';
 import { isUpdateOfSite } from '../migrations/update-of-site.ts';
 import { recordOperator } from './administration/audit-log.ts';
 import { ConfigReporter } from './administration/config-report.ts';
@@ -153,6 +154,7 @@ export class Running {
           ...explainRestart(this.#loaded.config.dataDirectory).map((text) =>
             problemOf('UnplannedRestart', thisNode, text),
           ),
+          ...openPageProblems(),
           ...listedProblems('OtherSystemFound', thisNode, explainOtherSystems()),
           ...this.#syslog.warnings().map((text) => problemOf('LogNotForwarded', 'Log system', text)),
         ],

@@ -31,18 +31,23 @@ export const probeLinks = { node: 'pod0probe', pod: 'trivet-probe' } as const;
 
 /** The label of the second uplink's address. `networkInterfaces` shows it in place of the link's name. */
 export const uplinkLabel = 'trivet:uplink';
+/** The label of the addresses that a machine has only while its set-up page is open. */
+export const setUpLabel = 'trivet:setup';
 
 type Interfaces<Info> = Readonly<Record<string, readonly Info[] | undefined>>;
 
 /**
  * Returns the interfaces and addresses that belong to the machine itself. Leaves out the links that the
- * cluster has made, the addresses that it has added to the loopback interface, and the second uplink.
+ * cluster has made, the addresses that it has added to the loopback interface, the second uplink, and the
+ * addresses of the set-up page.
  * @param all the result of `networkInterfaces` of `node:os`
  */
 export function machineInterfaces<Info extends Pick<NetworkInterfaceInfo, 'address' | 'internal'>>(
   all: Interfaces<Info>,
 ): Readonly<Record<string, readonly Info[]>> {
-  const own = Object.entries(all).filter(([name]) => !isClusterLink(name) && name !== uplinkLabel);
+  const own = Object.entries(all).filter(
+    ([name]) => !isClusterLink(name) && name !== uplinkLabel && name !== setUpLabel,
+  );
   return Object.fromEntries(
     own.map(([name, infos = []]) => [
       name,

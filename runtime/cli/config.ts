@@ -44,12 +44,14 @@ export const deviceConfigPaths: ConfigPaths & { readonly collected: string; read
     credentials: '/run/credentials/@system',
   };
 
+const internalOperations = ['collect', 'forget', 'machine', 'network', 'save-network', 'ready', 'uplink'];
+
 export async function configCommand(input: Input): Promise<void> {
   const [operation, ...words] = input.args;
   const agent = operation === undefined ? machineOf(input) : agentOf(input);
   const seconds = input.count('timeout', 1);
   if (isSettingsOperation(operation)) return settingsCommand(operation, agent, input);
-  if (operation !== undefined && !['collect', 'forget', 'machine', 'ready', 'uplink'].includes(operation)) {
+  if (operation !== undefined && !internalOperations.includes(operation)) {
     throw usageError(
       `There is no "config ${operation}": use set, unset, settings, or no operation. See: trivet config --help`,
     );
@@ -58,6 +60,9 @@ export async function configCommand(input: Input): Promise<void> {
   if (operation === 'collect') return collect(seconds);
   if (operation === 'forget') return forget();
   if (operation === 'machine') return machine();
+  if (operation === 'network') return (await import('../machine/network/run-network.ts')).runNetwork();
+  if (operation === 'save-network')
+    return (await import('../machine/network/save-settings.ts')).saveNetwork();
   if (operation === 'ready') return reportReady(seconds);
   if (operation === 'uplink') return (await import('../machine/uplink/run-uplink.ts')).runUplink();
   const report = await fetchReport(agent);

@@ -21,6 +21,7 @@ import { loadBalancer } from './load-balancer/declaration.ts';
 import { localNames } from './local-names/declaration.ts';
 import { manifests } from './manifests/declaration.ts';
 import { monitoring } from './monitoring/declaration.ts';
+import { network } from './network/declaration.ts';
 import { power } from './power/declaration.ts';
 import { problems } from './problems/declaration.ts';
 import { registry } from './registry/declaration.ts';
@@ -53,6 +54,7 @@ const all = [
   slots,
   firewall,
   uplink,
+  network,
   witness,
   retirement,
   autoscaler,

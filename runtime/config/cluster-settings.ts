@@ -176,6 +176,8 @@ export function overlaySettings(base: Config, settings: Settings): Config {
 export function explainUnknown(key: string): string | null {
   if (Object.hasOwn(settableFields, key)) return null;
   if (/^addons\b/.test(key)) return 'addons have their own command: trivet enable ADDON --set KEY=VALUE';
+  if (/^network\b/.test(key))
+    return 'the network is no setting, because settings are not secret: write it into network.yaml, for a fleet’s folder or for the Secret kube-system/trivet-network';
   const known = Object.keys(settableFields);
   const nearest = nearestWord(key, known);
   const right = nearest ? `did you mean "${nearest}"?` : `its settings are ${known.join(', ')}`;

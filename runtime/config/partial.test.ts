@@ -40,6 +40,6 @@ t.test('checkPartialConfig refuses a text that is too long for a device', async 
 t.test('checkPartialConfig names machine.yaml as the place for the network of a machine', async (t) => {
   const text = 'cluster: { name: edge }\nnetwork: { dns: [192.0.2.53] }\n';
   t.match(checkPartialConfig(text, 'trivet.yaml', 'ignored'), [
-    'trivet.yaml, line 2: network: there is no such field; write it into machine.yaml on the boot partition',
+    'trivet.yaml, line 2: network: there is no such field; write it into machine.yaml on the boot partition, or into network.yaml for running machines',
   ]);
 });

@@ -151,7 +151,7 @@ function unknownField(path: FieldPath, key: string, source: Source): Fault {
   const isElsewhere = elsewhere !== undefined && path.length === 0 && known.includes(elsewhere[0]);
   const isOfMachine = machineSections.includes(key) && path.length === 0 && known.includes('discovery');
   const others = isOfMachine
-    ? 'write it into machine.yaml on the boot partition'
+    ? `write it into machine.yaml on the boot partition${key === 'network' ? ', or into network.yaml for running machines' : ''}`
     : `known here: ${known.join(', ')}`;
   const right = nearest ? `did you mean "${nearest}"?` : others;
   return {

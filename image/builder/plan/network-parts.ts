@@ -2,6 +2,7 @@
 import {
   imageSettingsPaths,
   machineSettingsPaths,
+  setUpMarks,
   wifiDropIn,
 } from '../../../runtime/config/machine/network-files.ts';
 import type { Recipe } from '../recipe/schema.ts';
@@ -10,8 +11,9 @@ import type { Target } from '../targets.ts';
 import { joinParts, type OptionalParts, wantedBy } from './optional-parts.ts';
 
 export function networkParts(recipe: Recipe, target: Target): OptionalParts {
-  const { wifi, secondUplink } = recipe.network;
+  const { wifi, secondUplink, setUpPage } = recipe.network;
   return joinParts([
+    setUpPage ? {} : { settings: [{ path: setUpMarks.off, content: '' }] },
     target.kernelFlavour === 'full' ? cardNameParts(recipe, target) : {},
     wifi === undefined ? {} : wifiParts(recipe, target),
     secondUplink === undefined ? {} : uplinkParts,

@@ -256,7 +256,15 @@ export const recipeFields = z.strictObject({
   hostname: hostNamePattern
     .default('trivet-{id}')
     .describe('The machines’ host names. `{id}` stands for eight digits that differ between machines.'),
-  network: networkSchema.prefault({}).describe('The machine’s network.'),
+  network: networkSchema
+    .extend({
+      setUpPage: z
+        .boolean()
+        .default(true)
+        .describe('Whether a machine without contact offers the set-up page, if its label has a password.'),
+    })
+    .prefault({})
+    .describe('The machine’s network.'),
   time: timeSchema.prefault({}).describe('The machine’s clock.'),
   proxy: recipeProxySchema
     .optional()

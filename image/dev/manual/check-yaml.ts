@@ -1,10 +1,12 @@
 /** Gives each YAML example to the product's reader for its kind. README.md lists the kinds. */
+
 import assert from 'node:assert/strict';
 import { isMap, parse, parseDocument } from 'yaml';
 import { messageOf } from '../../../runtime/base/message-of.ts';
 import { parseCheckedYaml } from '../../../runtime/config/checked-yaml.ts';
 import { readUserData } from '../../../runtime/config/collect/user-data.ts';
 import { machineSchema } from '../../../runtime/config/machine/machine-schema.ts';
+import { readSiteNetwork } from '../../../runtime/config/machine/site-network.ts';
 import { checkPartialConfig } from '../../../runtime/config/partial.ts';
 import { openApi } from '../../builder/application/check-manifests.ts';
 import type { DryApi } from '../../builder/application/dry-api.ts';
@@ -12,6 +14,7 @@ import { parseRecipe } from '../../builder/recipe/parse.ts';
 import { settingsTemplate } from '../../fleet/sites/read-settings.ts';
 import { applicationFor } from '../../fleet/sites/render/read-application.ts';
 import { valuesIn } from '../../fleet/sites/render/read-file.ts';
+import { substitute } from '../../fleet/sites/render/substitute.ts';
 import { checkObjects, completeObject } from './check-objects.ts';
 import type { Code } from './read-code.ts';
 import { sampleSite } from './sample-objects.ts';
@@ -28,6 +31,16 @@ const readers: readonly (readonly [firstLine: RegExp, read: (text: string) => un
   [/^# machine\.yaml\n/, (text) => parseCheckedYaml(text, name, machineSchema, 'it must be a map')],
   [/^#cloud-config\n/, readCloudConfig],
   [/^# settings\.yaml\n/, (text) => settingsTemplate(text, name)(sampleSite)],
+  [
+    /^# network\.yaml\n/,
+    (text) =>
+      readSiteNetwork(
+        JSON.stringify(
+          substitute(parse(text), { ...sampleSite, values: { wifiPassword: 'a password' } }, () => name),
+        ),
+        name,
+      ),
+  ],
   [/^# application\.yaml\n/, readFleetApplication],
   [foreignExample, (text) => parse(text)],
 ];

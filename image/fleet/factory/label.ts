@@ -1,10 +1,11 @@
 /**
  * Draws a device's label as SVG. The QR code contains the device's ID and fingerprint. The text beside the
- * code also shows the name and the serial number. The size is 62 by 29 millimetres, a common size of label
- * printers. Pure.
+ * code also shows the name, the serial number and the set-up password. The size is 62 by 29 millimetres, a
+ * common size of label printers. Pure.
  */
 import { encode } from 'uqr';
 import type { BatchDevice } from '../../../runtime/cluster/vouchers/format/manifest.ts';
+import type { SetUp } from './set-up-password.ts';
 
 const width = 62;
 const height = 29;
@@ -29,7 +30,8 @@ export function qrModules(text: string): readonly (readonly boolean[])[] {
   return encode(text, { ecc: 'M', border: 0 }).data;
 }
 
-export function drawLabel(device: BatchDevice): string {
+/** @param setUp null if the device has no set-up page */
+export function drawLabel(device: BatchDevice, setUp: SetUp | null = null): string {
   const modules = qrModules(qrText(device));
   const side = height - 2 * margin;
   const scale = side / (modules.length + 2 * quietModules);
@@ -39,14 +41,16 @@ export function drawLabel(device: BatchDevice): string {
     { text: id, size: 4 },
     ...(serial === null ? [] : [{ text: `S/N ${serial}`, size: 2.2 }]),
     ...[fingerprint.slice(0, 16), fingerprint.slice(16)].map((half) => ({ text: half, size: 2.2 })),
-  ];
+    ...(setUp?.ssid === undefined ? [] : [{ text: `Wi-Fi ${setUp.ssid}`, size: 2.2 }]),
+    ...(setUp === null ? [] : [{ text: `Password ${setUp.password}`, size: 2.2 }]),
+  ].flatMap((line) => fit(line, width - side - 3 * margin));
   let y = margin + 1;
-  const texts = lines
-    .flatMap((line) => fit(line, width - side - 3 * margin))
-    .map(({ text, size }) => {
-      y += size * 1.3;
-      return `<text x="${side + 2 * margin}" y="${round(y)}" font-size="${size}">${escapeXml(text)}</text>`;
-    });
+  // Long names bring the lines closer together.
+  const spacing = Math.min(1.3, (height - 0.5 - y) / lines.reduce((sum, { size }) => sum + size, 0));
+  const texts = lines.map(({ text, size }) => {
+    y += size * spacing;
+    return `<text x="${side + 2 * margin}" y="${round(y)}" font-size="${size}">${escapeXml(text)}</text>`;
+  });
   return `${[
     `<svg xmlns="http://www.w3.org/2000/svg" width="${width}mm" height="${height}mm" viewBox="0 0 ${width} ${height}">`,
     `<rect width="${width}" height="${height}" fill="#fff"/>`,

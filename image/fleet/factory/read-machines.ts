@@ -10,6 +10,7 @@ import {
   findValueFault,
   type MachineValueName,
   type MachineValues,
+  type ValueFault,
 } from '../../media/flash/machine-values.ts';
 import { type CsvRow, parseCsv } from './csv.ts';
 import { isSerialHeading, readSerials, rowsBeforeHeading } from './read-serials.ts';
@@ -87,12 +88,16 @@ function wordOf(cell: string): string {
   return cell.toLowerCase().replaceAll(/[^a-z]/g, '');
 }
 
+export function valueNameOf(heading: string): MachineValueName | null {
+  return valueNames.find((name) => headings[name].includes(wordOf(heading))) ?? null;
+}
+
 /** Returns null for a column that is not a setting, such as the location of the device. */
 function columnOf(cell: string, line: number, refuse: Refuse): Column {
   if (isSerialHeading(cell)) return 'serial';
   const word = wordOf(cell);
-  const found = valueNames.find((name) => headings[name].includes(word));
-  if (found !== undefined) return found;
+  const found = valueNameOf(cell);
+  if (found !== null) return found;
   const long = Object.values(headings)
     .flat()
     .filter(({ length }) => length >= minSimilar);
@@ -115,10 +120,11 @@ function valuesIn(columns: readonly Column[], cells: readonly string[]): Machine
 
 function checkValues(values: MachineValues, line: number, refuse: Refuse): void {
   const fault = findValueFault(values);
-  if (fault !== null) {
-    const column = fault.name.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
-    throw refuse(line, `${column}: ${fault.message}`);
-  }
+  if (fault !== null) throw refuse(line, describeFault(fault));
   const { error } = dnsLabelSchema.optional().safeParse(values.name);
   if (error !== undefined) throw refuse(line, `name: ${error.issues[0]?.message}`);
+}
+
+export function describeFault({ name, message }: ValueFault): string {
+  return `${name.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)}: ${message}`;
 }

@@ -4,6 +4,7 @@ import { readdir, readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { parse } from 'yaml';
 import { messageOf } from '../../../runtime/base/message-of.ts';
+import { orNull } from '../../../runtime/base/or-null.ts';
 import { formatBatchKey } from '../../../runtime/cluster/vouchers/format/batch-key.ts';
 import {
   type BatchDevice,
@@ -48,9 +49,7 @@ export async function verifyBatch(
   ];
   for (const [index, device] of manifest.devices.entries()) {
     problems.push(...(await checkBundle(directory, device, manifest)));
-    problems.push(
-      ...(await checkText(directory, path.join(names.labels, `${device.id}.svg`), drawLabel(device))),
-    );
+    problems.push(...(await checkLabel(directory, device)));
     onProgress(index + 1, manifest.devices.length);
   }
   return { manifest, problems };
@@ -78,10 +77,26 @@ function refuse(directory: string, cause: Error): never {
   );
 }
 
-async function checkText(directory: string, name: string, expected: string): Promise<string[]> {
+async function checkText(
+  directory: string,
+  name: string,
+  expected: string,
+  against = 'the manifest',
+): Promise<string[]> {
   const found = await readOrNull(path.join(directory, name));
   if (found === null) return [`${name} is missing`];
-  return found === expected ? [] : [`${name} does not match the manifest`];
+  return found === expected ? [] : [`${name} does not match ${against}`];
+}
+
+/** A label with another password than its bundle would lock the staff out. */
+async function checkLabel(directory: string, device: BatchDevice): Promise<string[]> {
+  const text = await readOrNull(path.join(directory, names.bundles, device.id, names.machine));
+  const settings = orNull(() => readSettings(text ?? '', names.machine).settings);
+  // `checkSettings` reports an invalid file.
+  if (settings === null) return [];
+  const name = path.join(names.labels, `${device.id}.svg`);
+  const against = 'the manifest, or the password in its bundle';
+  return await checkText(directory, name, drawLabel(device, settings.setUp ?? null), against);
 }
 
 async function checkClaim(directory: string, manifest: Manifest): Promise<string[]> {

@@ -22,6 +22,7 @@ import { bundleText, type ClusterSection, csvText, jsonText, machineText, names 
 import type { BatchKey } from './key-file.ts';
 import { drawLabel } from './label.ts';
 import type { PlannedDevice } from './plan-batch.ts';
+import { makeSetUp } from './set-up-password.ts';
 
 export interface BatchOptions {
   /** The output directory; must not exist yet. */
@@ -30,6 +31,8 @@ export interface BatchOptions {
   readonly cluster: ClusterSection;
   readonly devices: readonly PlannedDevice[];
   readonly key: BatchKey;
+  /** Whether each device gets a password for the set-up page. Default: true. */
+  readonly hasSetUpPage?: boolean;
   readonly now: Date;
   readonly signal: AbortSignal;
   onProgress(done: number, total: number): void;
@@ -118,7 +121,7 @@ async function writeDevice(
   directory: string,
   batch: string,
   { name, serial, settings }: PlannedDevice,
-  { clusterName, cluster, key }: BatchOptions,
+  { clusterName, cluster, key, hasSetUpPage = true }: BatchOptions,
 ): Promise<BatchDevice> {
   const fields = { kind: 'device', batch, cluster: clusterName, name, serial } as const;
   const { id, fingerprint, batchKey, secretText } = issueVoucher(key.privateKey, fields);
@@ -129,12 +132,17 @@ async function writeDevice(
   checkPartialConfig(text, path.join(bundle, names.config));
   await mkdir(bundle, { mode: 0o700 });
   await writeFile(path.join(bundle, names.config), text, { mode: secretMode, flag: 'wx' });
-  if (settings !== null) {
-    const own = machineText(settings, id);
+  const setUp = hasSetUpPage ? makeSetUp(device) : null;
+  const written = { ...settings, ...(setUp && { setUp }) };
+  if (Object.keys(written).length > 0) {
+    const own = machineText(written, id);
     readSettings(own, path.join(bundle, names.machine));
     await writeFile(path.join(bundle, names.machine), own, { mode: secretMode, flag: 'wx' });
   }
-  await writeFile(path.join(directory, names.labels, `${id}.svg`), drawLabel(device), { flag: 'wx' });
+  await writeFile(path.join(directory, names.labels, `${id}.svg`), drawLabel(device, setUp), {
+    mode: secretMode,
+    flag: 'wx',
+  });
   return device;
 }
 

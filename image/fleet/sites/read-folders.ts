@@ -30,6 +30,7 @@ export interface Folder {
   readonly settingsFor: (scope: Scope) => Settings;
   readonly values: Values;
   readonly application: Application | null;
+  readonly network: FleetFile | null;
   /** Patches come last. */
   readonly manifests: readonly ParsedManifest[];
 }
@@ -89,7 +90,7 @@ async function readFolder(
     const file = isManifestFile(name.toLowerCase()) && (await readFleetFile(place, openKey));
     if (file) files.push({ ...file, role: roleOf(name, file) });
   }
-  const [settings, listing] = ['settings', 'application'].map((wanted) => {
+  const [settings, listing, network = null] = ['settings', 'application', 'network'].map((wanted) => {
     const [first, second] = files.filter(({ role }) => role === wanted);
     return second ? refuse(`${first?.name} and ${second.name} must be one file: merge them.`) : first;
   });
@@ -101,6 +102,7 @@ async function readFolder(
     settingsFor: settings ? settingsTemplate(settings.text, settings.name) : () => ({}),
     values: mergeValues(own.filter(({ role }) => role === 'values').map((file) => valuesIn(file))),
     application,
+    network,
     manifests: manifestsIn(
       own.filter(({ role }) => role === 'manifests'),
       warn,
@@ -115,8 +117,11 @@ function requireTarget(place: string): void {
 
 function roleOf(name: string, file: FleetFile) {
   if (/^settings\.\w+$/i.test(name)) return 'settings';
-  const role = /^application\.\w+$/i.test(name) ? 'application' : /^values\.[^/]+$/i.test(name) && 'values';
-  if (!role || (role === 'application' && file.documents.length === 0)) return 'manifests';
+  const single = (['application', 'network'] as const).find(
+    (one) => name.toLowerCase().replace(/\.\w+$/, '') === one,
+  );
+  const role = single ?? (/^values\.[^/]+$/i.test(name) && 'values');
+  if (!role || (single && file.documents.length === 0)) return 'manifests';
   // A manifest can have one of these names too.
   const { apiVersion, kind } = valuesIn(file, true);
   return apiVersion && kind ? 'manifests' : role;

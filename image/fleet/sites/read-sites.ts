@@ -8,9 +8,10 @@ import {
 } from '../../../runtime/components/fleet/declaration.ts';
 import { dnsLabelSchema } from '../../../runtime/config/schema.ts';
 import { BuildError } from '../../base/build-error.ts';
-import { readYesOrNo } from '../../media/flash/machine-values.ts';
+import { type MachineValues, readYesOrNo } from '../../media/flash/machine-values.ts';
 import { failedFormula, parseCsv } from '../factory/csv.ts';
 import { maxLabels } from './fleet-directory.ts';
+import { networkColumnOf, readNetworkCells } from './site-network-columns.ts';
 
 export interface NewSite {
   readonly name: string;
@@ -22,6 +23,8 @@ export interface NewSite {
   readonly machines: number | null;
   /** Whether the last of these machines is a witness. */
   readonly hasWitness?: boolean;
+  /** The cells about the network. */
+  readonly network?: MachineValues;
 }
 
 export interface SiteTable {
@@ -48,8 +51,8 @@ type SiteTexts = Readonly<Record<Exclude<Column, 'labels' | 'witness'>, string>>
 
 const maxSites = 10_000;
 
-/** @throws BuildError */
-export function readSites(text: string, file: string): SiteTable {
+/** @param readsNetwork otherwise, the columns about the network count as ignored. @throws BuildError */
+export function readSites(text: string, file: string, readsNetwork = false): SiteTable {
   const at = (line: number) => (why: string) => new BuildError('factory', `${file}, line ${line}: ${why}.`);
   const { rows, unclosedQuote } = parseCsv(text);
   if (unclosedQuote !== null) throw at(unclosedQuote)('a quotation mark (") is not closed');
@@ -65,8 +68,11 @@ export function readSites(text: string, file: string): SiteTable {
   const valueKeys = heading.cells.map((cell) =>
     keyIn(cell, /^value[\s:]+([\p{L}\p{N}_-]+(\.[\p{L}\p{N}_-]+)*)$/iu),
   );
+  const networkColumns = heading.cells.map((cell) => (readsNetwork ? networkColumnOf(cell) : null));
   const twice = heading.cells.find((_, index) =>
-    [columns, valueKeys].some((all: readonly unknown[]) => all[index] && all.indexOf(all[index]) !== index),
+    [columns, valueKeys, networkColumns].some(
+      (all: readonly unknown[]) => all[index] && all.indexOf(all[index]) !== index,
+    ),
   );
   if (twice)
     throw at(heading.line)(`the column "${twice}" means the same as an earlier one: rename one of them`);
@@ -101,8 +107,10 @@ export function readSites(text: string, file: string): SiteTable {
     const values = valueKeys.flatMap((key, index) => (key && exact[index] ? [[key, exact[index]]] : []));
     const hasWitness = readYesOrNo(cell('witness'));
     if (hasWitness === null) throw at(line)('witness must be yes, no or empty');
+    const network = readNetworkCells(networkColumns, { line, cells, exact }, at(line));
     return {
       ...site,
+      ...(Object.keys(network).length > 0 && { network }),
       ...(hasWitness && { hasWitness }),
       ...(values.length > 0 && { values: Object.fromEntries(values) }),
     };
@@ -114,7 +122,8 @@ export function readSites(text: string, file: string): SiteTable {
       values: valueKeys.flatMap((key) => key ?? []),
     },
     ignored: heading.cells.filter(
-      (cell, index) => cell && !columns[index] && !labelKeys[index] && !valueKeys[index],
+      (cell, index) =>
+        cell && !columns[index] && !labelKeys[index] && !valueKeys[index] && !networkColumns[index],
     ),
   };
 }

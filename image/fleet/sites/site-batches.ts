@@ -2,9 +2,11 @@
 
 import { randomBytes } from 'node:crypto';
 import { BuildError } from '../../base/build-error.ts';
+import { machineFields } from '../../media/flash/machine-values.ts';
 import { type BatchOptions, writeBatch } from '../factory/write-batch.ts';
 import { addSites } from './add-sites.ts';
 import type { NewSite } from './read-sites.ts';
+import { valuesOfMachines } from './site-network-columns.ts';
 
 export interface SiteBatchOptions extends Omit<BatchOptions, 'clusterName' | 'devices'> {
   /** The fleet's directory. */
@@ -25,12 +27,20 @@ export function writeSiteBatches(
       'factory',
       `${small.name} needs at least 3 machines, because its witness counts as one.`,
     );
+  const odd = sites.find(
+    ({ network = {}, machines }) => !valuesOfMachines(network, machines ?? options.count),
+  );
+  if (odd)
+    throw new BuildError(
+      'factory',
+      `${odd.name} has ${odd.machines ?? options.count} machines: list one address for each in the column "address", with spaces between them.`,
+    );
   let done = 0;
   return addSites(sites, {
     directory: options.fleet,
     out: options.directory,
     signal: options.signal,
-    writeDevices: (directory, key, { name, machines, hasWitness }) => {
+    writeDevices: (directory, key, { name, machines, hasWitness, network = {} }) => {
       const length = machines ?? options.count;
       const expect = Math.min(length, Number(shared.expect ?? 3));
       options.onProgress(done++, sites.length);
@@ -40,10 +50,13 @@ export function writeSiteBatches(
         clusterName: name,
         cluster: { ...shared, name, secret: randomBytes(16).toString('hex'), expect, siteKey: key.text },
         // A name can have 63 characters, with the number.
-        devices: Array.from({ length }, (_, index) => ({
+        devices: valuesOfMachines(network, length)!.map((values, index) => ({
           name: `${name.slice(0, 57)}-${index + 1}`,
           serial: null,
-          settings: hasWitness && index === length - 1 ? { node: { witness: true } } : null,
+          settings: machineFields({
+            ...values,
+            witness: String(hasWitness === true && index === length - 1),
+          }),
         })),
         onProgress: () => {},
       });

@@ -40,11 +40,11 @@ const configName = 'trivet.yaml';
  * @throws BuildError if a file has a fault, or if the image cannot use the settings
  */
 export async function readBootFiles(options: BootFileOptions, imageFile: string | null): Promise<BootFiles> {
-  const { config, machine, isBundle } = findFiles(options);
+  const { config, machine, bundled, isBundle } = findFiles(options);
   const recipe = readRecipeBeside(imageFile);
   const configFile =
     options.cluster === null ? await readConfig(config) : clusterFile(options.cluster, recipe);
-  const machineFile = await readMachine(machine, options.values, recipe);
+  const machineFile = await readMachine(machine, options.values, recipe, await readSetUp(bundled));
   const beside = config === undefined ? '' : path.join(path.dirname(config), machineFileName);
   const isForgotten = machineFile === null && !isBundle && path.basename(config ?? '') === configName;
   const found = [configFile, machineFile].filter((one) => one !== null);
@@ -63,10 +63,15 @@ export async function readBootFiles(options: BootFileOptions, imageFile: string 
 
 function findFiles({ config, machine }: BootFileOptions) {
   if (config === undefined || !statSync(config, { throwIfNoEntry: false })?.isDirectory())
-    return { config, machine, isBundle: false };
+    return { config, machine, bundled: undefined, isBundle: false };
   const beside = path.join(config, machineFileName);
   const found = existsSync(beside) ? beside : undefined;
-  return { config: path.join(config, configName), machine: machine ?? found, isBundle: true };
+  return {
+    config: path.join(config, configName),
+    machine: machine ?? found,
+    bundled: machine && found,
+    isBundle: true,
+  };
 }
 
 interface CheckedFile {
@@ -95,12 +100,21 @@ function clusterFile(cluster: Readonly<Record<string, string>>, recipe: RecipeBe
   return { file: { name: configName, text, source: 'The name of the cluster' }, warnings: [] };
 }
 
+/** The password on a device's label must work also if `--machine` replaces the file of its bundle. */
+async function readSetUp(file: string | undefined): Promise<MachineSettings['setUp']> {
+  if (!file) return undefined;
+  const text = await readInput(file, { what: 'The bundle’s file', code: 'recipe', from: '.' });
+  return explained(() => readSettings(text, file, 'ignored')).settings.setUp;
+}
+
 async function readMachine(
   file: string | undefined,
   values: MachineValues,
   recipe: RecipeBeside | null,
+  setUp: MachineSettings['setUp'],
 ): Promise<CheckedFile | null> {
-  const fields = fieldsOf(values);
+  const given = fieldsOf(values);
+  const fields = setUp ? { ...given, setUp } : given;
   if (file === undefined && fields === null) return null;
   const input = { what: 'The file with the settings of the machine', code: 'recipe', from: '.' } as const;
   const text = file === undefined ? '' : await readInput(file, input);

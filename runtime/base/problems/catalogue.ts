@@ -66,6 +66,11 @@ const sharedCodes = {
   OtherSystemFound: {
     help: 'Another disk of the machine has a system too. Remove or erase the one that should not start.',
   },
+  SetUpPageOpen: {
+    help: 'A machine has no contact with its network, and offers [the set-up page](changing-networks.md#with-a-phone). Check the cable and the router, or enter the new network there.',
+    staff:
+      'This machine has no network. Check the cable and the router. To enter a new network, join the Wi-Fi network on the machine’s label with a phone, and open http://192.168.77.1.',
+  },
   SecondUplinkInUse: {
     help: "A machine reaches the internet through its [second uplink](site-networks.md#a-second-uplink). Repair the site's connection.",
   },

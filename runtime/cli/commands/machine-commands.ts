@@ -28,6 +28,8 @@ export const machineCommands: readonly Command[] = [
       collect: 'Read the configuration from the cloud (runs before the agent)',
       forget: 'Remove a member’s enrolment secret from the boot partition (started by the agent)',
       machine: 'Apply the settings in machine.yaml on the boot partition (runs before the network)',
+      network: 'Try a change of the network, or offer the set-up page (started by systemd)',
+      'save-network': 'Write a changed network into machine.yaml (started by systemd)',
       ready: 'Tell Azure that the machine has started (does nothing elsewhere)',
     },
     options: [

@@ -6,7 +6,7 @@
 import * as z from 'zod';
 import { nodeSettingsSchema } from '../node-schema.ts';
 import { networkConflicts } from './network-conflicts.ts';
-import { networkSchema, timeSchema } from './network-schema.ts';
+import { networkSchema, setUpSchema, timeSchema } from './network-schema.ts';
 import { proxySchema } from './proxy.ts';
 import { sysctlsSchema } from './sysctls.ts';
 
@@ -37,6 +37,7 @@ export const machineSchema = z
     network: networkSchema
       .prefault({})
       .describe('The network. Links that are not listed here keep the settings of the image.'),
+    setUp: setUpSchema.optional().describe('The set-up page. A machine without this section has none.'),
     time: timeSchema.prefault({}).describe('The clock.'),
     proxy: proxySchema.optional().describe('The HTTP proxy for servers outside of the site.'),
     node: nodeSettingsSchema.optional().describe('Labels, taints and limits of the node.'),

@@ -50,6 +50,9 @@ export const machineSettingsPaths: SettingsPaths = {
 /** Only images with Wi-Fi have this file, which connects wpa_supplicant to the machine's own settings. */
 export const wifiDropIn = '/usr/lib/systemd/system/wpa_supplicant@wlan0.service.d/machine.conf';
 
+/** These empty files exist if the machine has a set-up password, and if the recipe switches the page off. */
+export const setUpMarks = { password: '/run/trivet/set-up-page', off: '/usr/lib/trivet/network/no-page' };
+
 export function networkFiles(network: Network, place = imageSettingsPaths): readonly SettingsFile[] {
   const files = network.bonds.flatMap((bond) => bondFiles(bond, place));
   for (const [index, link] of network.interfaces.entries())

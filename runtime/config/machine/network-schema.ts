@@ -106,6 +106,13 @@ const bondSchema = z.strictObject({
   vlans: z.array(vlanSchema).default([]).describe('VLANs on this bond.'),
 });
 
+const ssid = z
+  .string()
+  .refine(
+    (text) => text !== '' && Buffer.byteLength(text) <= 32,
+    'must be 1 to 32 bytes long (a letter with an accent counts twice)',
+  );
+
 const wifiSchema = z.strictObject({
   country: z
     .string()
@@ -117,13 +124,7 @@ const wifiSchema = z.strictObject({
   networks: z
     .array(
       z.strictObject({
-        ssid: z
-          .string()
-          .refine(
-            (text) => text !== '' && Buffer.byteLength(text) <= 32,
-            'must be 1 to 32 bytes long (a letter with an accent counts twice)',
-          )
-          .describe('The name of the network.'),
+        ssid: ssid.describe('The name of the network.'),
         password: z
           .string()
           .regex(
@@ -151,6 +152,14 @@ export const networkSchema = z.strictObject({
   secondUplink: uplinkSchema
     .optional()
     .describe('A link that takes over when the site’s way to the internet fails.'),
+});
+
+export const setUpSchema = z.strictObject({
+  ssid: ssid.optional().describe('The name of the set-up network. Default: `setup-` and the host name.'),
+  password: z
+    .string()
+    .regex(/^[\x21-\x7e]{12,63}$/, 'must be 12 to 63 printable ASCII characters, without spaces')
+    .describe('The password of the set-up network and of the page.'),
 });
 
 export const timeSchema = z.strictObject({

@@ -4,7 +4,14 @@ import { parseCheckedYaml, type UnknownFields } from '../checked-yaml.ts';
 import { hasOnlyComments } from '../read-yaml.ts';
 import type { FieldPath } from '../yaml-faults.ts';
 import { type MachineSettings, machineSchema } from './machine-schema.ts';
-import { machineSettingsPaths, networkFiles, type SettingsFile, timeFiles } from './network-files.ts';
+import {
+  machineSettingsPaths,
+  networkFiles,
+  type SettingsFile,
+  setUpMarks,
+  timeFiles,
+} from './network-files.ts';
+import type { Network } from './network-schema.ts';
 import { proxyFiles } from './proxy.ts';
 import { sysctlFiles } from './sysctls.ts';
 
@@ -37,14 +44,24 @@ export function readSettings(
   return { settings, written, ignored, lineOf };
 }
 
-export function settingsFiles({ network, time, proxy, kernel }: MachineSettings): readonly SettingsFile[] {
-  // An empty list of Wi-Fi networks must not replace the networks of the image.
-  const hasNetworks = (network.wifi?.networks ?? []).length > 0;
-  const links = hasNetworks ? network : { ...network, wifi: undefined };
+export function settingsFiles({
+  network,
+  setUp,
+  time,
+  proxy,
+  kernel,
+}: MachineSettings): readonly SettingsFile[] {
   return [
-    ...networkFiles(links, machineSettingsPaths),
+    ...machineNetworkFiles(network),
+    ...(setUp === undefined ? [] : [{ path: setUpMarks.password, content: '' }]),
     ...timeFiles(time.servers, machineSettingsPaths),
     ...sysctlFiles(kernel?.sysctls, 'machine'),
     ...proxyFiles(proxy, network, 'machine'),
   ];
+}
+
+export function machineNetworkFiles(network: Network): readonly SettingsFile[] {
+  // An empty list of Wi-Fi networks must not replace the networks of the image.
+  const hasNetworks = (network.wifi?.networks ?? []).length > 0;
+  return networkFiles(hasNetworks ? network : { ...network, wifi: undefined }, machineSettingsPaths);
 }

@@ -116,7 +116,7 @@ t.test('setUpMachine keeps the settings of the image if there is no valid versio
     ['hostname: Küche\n', /line 1: hostname: must be lower-case/],
     [
       'adress: 192.0.2.11\n',
-      /line 1: adress: there is no such field; known here: hostname, network, time, proxy/,
+      /line 1: adress: there is no such field; known here: hostname, network, setUp, time, proxy/,
     ],
     ['network: { interfaces: [{ name: eth0, dhcp: false }] }\n', /has no address/],
     [Buffer.from('hostname: K\xfcche\n', 'latin1'), /line 1: this file is not UTF-8/],

@@ -144,7 +144,7 @@ function remarksOn({ settings, ignored, lineOf }: ReadSettings, { file, root }: 
 }
 
 /** Replaces the file in one step. No sync is needed, because the file is in memory. */
-function replaceFile(file: string, content: string, mode: number): void {
+export function replaceFile(file: string, content: string, mode: number): void {
   mkdirSync(path.dirname(file), { recursive: true, mode: 0o755 });
   writeFileSync(`${file}.new`, content, { mode: 0o600 });
   chmodSync(`${file}.new`, mode);

@@ -47,9 +47,9 @@ function leasedServers({ ifindex }: Link): string[] {
 }
 
 /** Whether one of the servers accepts a connection. The source address selects the uplink. */
-export async function probe(servers: readonly string[], localAddress: string, timeout: number) {
+export async function probe(servers: readonly string[], localAddress: string | undefined, timeout: number) {
   for (const server of servers) {
-    const [host, port] = server.split(':');
+    const [, host, port] = /^\[?(.*?)\]?:(\d+)$/.exec(server) ?? [];
     const socket = net.connect({ host, port: Number(port), localAddress, timeout });
     const isOpen = await new Promise<boolean>((resolve) => {
       for (const event of ['connect', 'timeout', 'error'])

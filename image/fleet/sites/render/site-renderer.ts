@@ -32,6 +32,7 @@ import { openImageChoice, readImageList } from '../images/image-list.ts';
 import { type Content, foldersOf, mergeSettings, planConfiguration } from '../plan-configuration.ts';
 import { type Folder, readFolders } from '../read-folders.ts';
 import { choiceOf } from './annotations.ts';
+import { networkSecretOf } from './network-secret.ts';
 import { layerObjects, withoutAnnotation } from './patch-objects.ts';
 import { applicationFor } from './read-application.ts';
 import { type RenderContext, Renderings } from './renderings.ts';
@@ -132,7 +133,12 @@ export class SiteRenderer implements Disposable {
         own.push(...(await this.#renderings.ofKustomization(folder, place)));
       own.push(...manifests);
     }
-    const filled = [...composed, ...own.map((one) => this.#withValues(one, scope))];
+    const network = networkSecretOf(
+      folders.flatMap((one) => one.network ?? []),
+      scope,
+      this.#fleet,
+    );
+    const filled = [...composed, ...network, ...own.map((one) => this.#withValues(one, scope))];
     const lines = applications.flatMap((one) => one?.secrets ?? []);
     const secrets = lines.map(({ secret }) => secret);
     const listed = applications.flatMap((one) => one?.charts ?? []);
