@@ -3,6 +3,13 @@ import * as z from 'zod';
 
 const pathsSchema = z.union([z.string().min(1), z.array(z.string().min(1)).min(1)]);
 
+const secretSchema = z.strictObject({
+  secret: z
+    .string()
+    .regex(/^([a-z0-9.-]+\/){1,2}[\w.-]+$/, 'must be SECRET/KEY or NAMESPACE/SECRET/KEY, such as db/password')
+    .describe('A value from `secrets`, as SECRET/KEY or NAMESPACE/SECRET/KEY. Each site fills in its own.'),
+});
+
 const optionsSchema = z.strictObject({
   files: pathsSchema.describe(
     'Compose files, relative to the recipe. Later ones override earlier ones. A folder stands for its compose.yaml and compose.override.yaml.',
@@ -12,9 +19,11 @@ const optionsSchema = z.strictObject({
     .optional()
     .describe('Files with variables. The default is `.env` beside the first file.'),
   variables: z
-    .record(z.string(), z.union([z.string(), z.number(), z.boolean()]))
+    .record(z.string(), z.union([z.string(), z.number(), z.boolean(), secretSchema]))
     .optional()
-    .describe('Values for the variables in the files. They override the shell and `.env`.'),
+    .describe(
+      'Values for the variables in the files. They override the shell and `.env`, and can use a site’s values and generated secrets.',
+    ),
   namespace: z
     .string()
     .regex(/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/, 'must be lower-case letters, digits and hyphens')

@@ -16,6 +16,7 @@ import { type ComposeSummary, summarize } from './convert/summary.ts';
 import { findComposeFiles, loadProject } from './load/load-project.ts';
 import type { ComposeService, KeyPath } from './load/model.ts';
 import { findPrivate, kindOf, readSmall } from './local-files.ts';
+import { SiteVariables } from './site-variables.ts';
 
 /** A message names at most this many files. */
 const maxNamed = 8;
@@ -63,13 +64,15 @@ export async function renderCompose(
 ): Promise<{ readonly manifests: readonly ParsedManifest[]; readonly summary: ComposeSummary }> {
   const { place, name, images, shell, warn } = rendering;
   const options = composeOptionsOf(rendering.compose, (one) => path.resolve(rendering.directory, one));
-  const { profiles = [], variables = {}, namespace = 'default', envFiles } = options;
+  const { profiles = [], namespace = 'default', envFiles } = options;
+  const hasPlaceholders = rendering.fleetDirectory === undefined;
+  const variables = new SiteVariables(options.variables, { place, namespace, hasPlaceholders });
   const files = (await Promise.all(options.files.map((one) => filesAt(one, place)))).flat();
   if (typeof rendering.compose === 'string') await reportOverride(files, rendering.compose, rendering);
   const loaded = await loadProject({
     files,
     ...(envFiles && { envFiles }),
-    variables: Object.fromEntries(Object.entries(variables).map(([key, value]) => [key, String(value)])),
+    variables: variables.texts,
     name,
     profiles,
     // Users of Compose run it in the project's folder.
@@ -82,6 +85,7 @@ export async function renderCompose(
       `${place}: these variables come from your shell: ${fromShell.join(', ')}. For the same result everywhere, set them under "variables".`,
     );
   const conversion = new Conversion(loaded, { ...rendering.site, namespace }, warn);
+  variables.refuseEarlyUses(conversion);
   const roots = [rendering.fleetDirectory ?? [], files.map(path.dirname)].flat();
   const allowed = new Project(rendering.directory, rendering.ship, roots);
   const services = Object.entries(loaded.project.services);
@@ -113,7 +117,8 @@ export async function renderCompose(
   };
   const groups = convertProject(inputs);
   conversion.requireNoRefusal();
-  const manifests = [...missingNamespaces([{ namespace }], []), ...conversion.manifests];
+  const converted = conversion.manifests.map((one) => variables.toRules(one));
+  const manifests = [...missingNamespaces([{ namespace }], []), ...converted];
   return { manifests, summary: summarize(groups, inputs) };
 }
 

@@ -1,5 +1,6 @@
 /** Prints a site's configuration as YAML, in one form for `fleet render` and `fleet published`. Pure. */
 import { stringify } from 'yaml';
+import { generateAnnotation } from '../../../../runtime/components/manifests/apply/generated/declarations.ts';
 import { isSecret, withField } from '../../../../runtime/components/manifests/objects/edit-object.ts';
 import { upgradeAnnotation } from '../../../../runtime/components/manifests/objects/forms.ts';
 import type { Manifest } from '../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
@@ -7,7 +8,7 @@ import { isSet, objectAt } from '../../../../runtime/kubernetes/api/objects/read
 import { type Content, objectsOf } from '../plan-configuration.ts';
 
 /** These annotations can repeat a Secret's values. */
-const copies = [upgradeAnnotation, 'kubectl.kubernetes.io/last-applied-configuration'];
+const copies = [upgradeAnnotation, generateAnnotation, 'kubectl.kubernetes.io/last-applied-configuration'];
 /** A list is no valid value, so a hidden Secret cannot be published by mistake. */
 const hidden = ['hidden'];
 

@@ -18,6 +18,9 @@ const schema = z.strictObject({
   kustomize: kustomizeSchema,
   secrets: recipeSecretsSchema.default([]),
   ship: shipSchema,
+  recipeValues: z
+    .array(z.string().regex(/^(site|labels|values)\.[\w.-]{1,200}$/, 'must be a name such as values.sign'))
+    .default([]),
 });
 
 export interface Application {
@@ -50,7 +53,7 @@ export function applicationFor({ file, fields }: Application, scope: Scope) {
   const { data, error } = schema.safeParse(substitute(fields, scope, placeOf));
   if (error) {
     const { path: field, message } = error.issues[0]!;
-    const advice = field.length === 0 ? ' The fields are compose, charts, kustomize, secrets and ship.' : '';
+    const advice = field.length === 0 ? ` The fields are ${Object.keys(schema.shape).join(', ')}.` : '';
     throw new BuildError(
       'recipe',
       `${[placeOf(field), field.join('.') || [], message].flat().join(': ')}.${advice}`,
@@ -72,6 +75,10 @@ export function applicationFor({ file, fields }: Application, scope: Scope) {
       place: `${file.name}: kustomize[${index}]`,
       folder: absolute(name),
     })),
+    recipeValues: data.recipeValues.map((name, index) => {
+      const place = placeOf(['recipeValues', index]);
+      return { name, place, text: substitute(`\${${name} | text}`, scope, () => place) };
+    }),
     secrets: data.secrets.map((secret, index) => ({ place: `${file.name}: secrets[${index}]`, secret })),
   };
 }

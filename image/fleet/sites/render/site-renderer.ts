@@ -3,6 +3,7 @@
 import { hash } from 'node:crypto';
 import path from 'node:path';
 import { withStandIns } from '../../../../runtime/components/manifests/apply/generated/declarations.ts';
+import { ownValuesSecret } from '../../../../runtime/components/manifests/apply/generated/own-values.ts';
 import { formsOf } from '../../../../runtime/components/manifests/objects/forms.ts';
 import { applyDefaults } from '../../../../runtime/components/manifests/read/defaults/apply-defaults.ts';
 import { mergeManifests } from '../../../../runtime/components/manifests/read/parse/list-manifests.ts';
@@ -152,6 +153,7 @@ export class SiteRenderer implements Disposable {
       ),
       ...ofCharts,
       ...filled,
+      ...secretOfValues(applications.flatMap((one) => one?.recipeValues ?? [])),
     ];
     const api = all.length > 0 ? await this.#api() : null;
     const layered = layerObjects(all, (object, patch) => {
@@ -211,6 +213,15 @@ interface Listed {
   /** One for each folder. */
   readonly applications: readonly (ReturnType<typeof applicationFor> | null)[];
   readonly composed: readonly ParsedManifest[];
+}
+
+/** A site gets only the listed values, because the files of shared folders can have other sites' secrets. */
+function secretOfValues(
+  listed: ReturnType<typeof applicationFor>['recipeValues'],
+): readonly ParsedManifest[] {
+  const stringData = Object.fromEntries(listed.map(({ name, text }) => [name, text]));
+  const object = { apiVersion: 'v1', kind: 'Secret', metadata: ownValuesSecret, stringData };
+  return listed.slice(0, 1).map(({ place }) => ({ object, placeOf: () => place }));
 }
 
 function composeSiteOf(settings: Content['settings']) {

@@ -4,6 +4,7 @@
  */
 import { objectAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { BuildError } from '../../../base/build-error.ts';
+import { placeholder } from '../../../builder/application/compose/site-variables.ts';
 
 export type Values = Readonly<Record<string, unknown>>;
 type Path = readonly string[];
@@ -14,8 +15,6 @@ export interface Scope {
   readonly values: Values;
 }
 
-/** Other names, such as those of a shell script, are no placeholders. A second dollar sign escapes one. */
-const placeholder = /(\$?)\$\{ *((?:site|labels|values)\.[^{}]*)\}/g;
 /** Kubernetes replaces `$(NAME)` and `$$` in these fields. */
 const expandedField = /(^| )(containers|initContainers) \d+ (env \d+ value|args \d+|command \d+)$/;
 
@@ -25,6 +24,7 @@ const filters = new Map<string, (value: unknown) => unknown>([
   ['number', (value) => (/^-?\d{1,15}(\.\d+)?$/.test(textOf(value) ?? '') ? Number(value) : undefined)],
   ['boolean', (value) => [true, false].find((one) => String(one) === textOf(value)?.toLowerCase())],
   ['json', (value) => JSON.stringify(value)],
+  ['url', (value) => textOf(value) && encodeURIComponent(String(value).toWellFormed())],
   ['base64', (value) => textOf(value) && Buffer.from(String(value)).toString('base64')],
 ]);
 

@@ -119,6 +119,11 @@ export class ManifestsKeeper {
     }
   }
 
+  /** Whether a round is due, because one of the site's own values has changed. */
+  hasNewOwnValues(): Promise<boolean> {
+    return this.#applier.hasNewOwnValues();
+  }
+
   async #reportFault(
     { origin, runOrigin, objects }: ManifestList,
     problems: readonly Refusal[],
@@ -241,6 +246,7 @@ export class ManifestsKeeper {
       sign: this.#context.site.sign,
       isRestored: mode === 'restored',
     });
+    this.#applier.followOwnValues(chosen.wanted, values);
     const wanted = chosen.wanted.map((one) => ({
       ...one,
       appliedVersion: this.#applier.versionOf(one.manifest, values.get(one.key)),

@@ -11,10 +11,11 @@ import { isSecret, withField } from '../objects/edit-object.ts';
 import { beforeRecreate } from '../plan/fit-manifest.ts';
 import { isFinished, runOf } from '../plan/job-runs.ts';
 import { keepAnnotation, keepingFields, keptFieldsOf } from '../plan/kept-fields.ts';
-import type { Apply } from '../plan/plan-manifests.ts';
-import { KeyedChecksums } from '../read/defaults/keyed-checksums.ts';
+import type { Apply, WantedObject } from '../plan/plan-manifests.ts';
+import { KeyedChecksums, uses } from '../read/defaults/keyed-checksums.ts';
 import { withoutQueries } from '../trial/read-rules.ts';
-import { lacksValues, type ObjectValues, withValues } from './generated/site-values.ts';
+import { readOwnValues } from './generated/own-values.ts';
+import { lacksValues, type ObjectValues, type SiteValues, withValues } from './generated/site-values.ts';
 import type { Refusal } from './inventory.ts';
 
 /** A reason longer than this is truncated, because an API error can quote the whole object. */
@@ -35,12 +36,29 @@ export class ObjectApplier {
   readonly #appliedVersions = new WeakMap<ApiObject, string>();
   /** The last reason why an object was refused, by key, so that each event is written only once. */
   readonly #reported = new Map<string, string>();
+  #ownValues: ObjectValues['ownValues'] = null;
 
   constructor(context: Context) {
     const { client, inventory, clock, log } = context;
     this.checksums = new KeyedChecksums(client);
     this.#context = context;
     this.#record = eventRecorder({ client, component: inventory, clock, log });
+  }
+
+  /** Lets the round apply a workload again if the site's own values change one of its Secrets. */
+  followOwnValues(wanted: readonly WantedObject[], values: SiteValues): void {
+    const secrets = wanted.filter(({ key, manifest }) => isSecret(manifest) && values.get(key)?.ownValues);
+    this.#ownValues = [...values.values()].find(({ ownValues }) => ownValues)?.ownValues ?? null;
+    this.checksums.followed = secrets.map(({ manifest }) => manifest);
+    for (const { key, manifest: secret } of secrets)
+      if (values.get(key)!.fault === null && lacksValues(values.get(key)!))
+        for (const { manifest } of wanted) if (uses(manifest, secret)) this.#appliedVersions.delete(manifest);
+  }
+
+  /** Whether the list uses the site's own values, and they have changed since the last round. */
+  async hasNewOwnValues(): Promise<boolean> {
+    const known = this.#ownValues;
+    return known !== null && !isDeepStrictEqual(known, await readOwnValues(this.#context.client));
   }
 
   /** Returns `WantedObject.appliedVersion`. */

@@ -8,6 +8,7 @@ import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { ApiError } from '../../../kubernetes/api/status.ts';
 import { keyOf, resources } from '../../../kubernetes/client/object-ref.ts';
 import { describeInvalidRules, hasGeneratedValues } from '../apply/generated/declarations.ts';
+import { findMissingValue } from '../apply/generated/site-values.ts';
 import type { KeeperOptions, ListContext } from '../apply/manifests-keeper.ts';
 import { reasonOf } from '../apply/object-applier.ts';
 import { withinSeconds } from '../handover/fingerprints.ts';
@@ -207,7 +208,8 @@ async function findRefusals(
   { client, inventory }: KeeperOptions,
   objects: readonly ApiObject[],
 ): Promise<readonly Finding[]> {
-  const fault = readRules(objects).fault ?? describeInvalidRules(objects);
+  const fault =
+    readRules(objects).fault ?? describeInvalidRules(objects) ?? (await findMissingValue(client, objects));
   if (fault !== null) return [{ subject: 'Rules', severity: 'warning', title: fault }];
   const { wanted } = await observe(client, objects.filter(canBeCheckedAlone(objects)), []);
   const findings: Finding[] = [];

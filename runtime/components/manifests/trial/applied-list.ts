@@ -95,7 +95,8 @@ export class AppliedList {
     const { clock } = this.#context;
     const mode = modeOf(state);
     const isDue = clock.now() >= this.dueAt || (this.hasJobEnded && !this.#last?.round.isDone);
-    if (this.#last?.mode === mode && !isDue) return this.#last.round;
+    if (this.#last?.mode === mode && !isDue && !(await this.#keeper.hasNewOwnValues()))
+      return this.#last.round;
     this.hasJobEnded = false;
     const round = await this.#keeper.keep(this.list, mode);
     const failures = round.isDone || round.hasAdvanced ? 0 : (this.#last?.failures ?? 0) + 1;

@@ -52,7 +52,7 @@ export class Shipping {
 
   /** Returns the volume of a secret or config. @param mode replaces the file's own */
   ofDefinition(section: 'secrets' | 'configs', key: string, mode: number | undefined): ShippedVolume {
-    const { name, external, file, content = '' } = this.#conversion.project[section][key]!;
+    const { name, external, file, environment, content = '' } = this.#conversion.project[section][key]!;
     const at = [section, key];
     if (external)
       return volumeOf(section === 'secrets', objectName(name), [
@@ -64,6 +64,7 @@ export class Shipping {
     const files = 'image' in found ? [] : found.files;
     const isSecret =
       section === 'secrets' ||
+      environment !== undefined ||
       this.#conversion.loaded.isFromVariable([...at, 'content']) ||
       files.some((one) => isPrivateMode(one.mode));
     return this.#pack(

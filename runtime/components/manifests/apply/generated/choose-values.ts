@@ -10,6 +10,7 @@ import { isSecret } from '../../objects/edit-object.ts';
 import { keepsKey } from '../../plan/kept-fields.ts';
 import { covers, hasKey, isLasting, isSignedBy } from './certificate-facts.ts';
 import type { Declaration, Declarations } from './declarations.ts';
+import { explainMissingValue, ownValueIn } from './own-values.ts';
 import { completeId, filters, mentionsValue, recoverValue, type Text } from './text.ts';
 
 export interface SiteFacts {
@@ -21,6 +22,7 @@ export interface SiteFacts {
   readonly spares: () => readonly string[];
   /** Whether a rule has written the field in the cluster. */
   readonly isGenerated: (one: Declaration) => boolean;
+  readonly ownValues: ReadonlyMap<string, string>;
   readonly sign: SignLasting;
 }
 
@@ -141,7 +143,7 @@ export class ValueChooser {
   /** A short text around a hidden value, such as `key-…`, is itself the secret. So any form is adopted. */
   #ownText(one: Declaration, { literals, references }: Text): string | null {
     if (!isSecret(one.object) || literals.join('').includes('\n')) return null;
-    const parts = references.map(({ id }) => this.#find(id));
+    const parts = references.flatMap(({ id }) => (ownValueIn(id) === null ? this.#find(id) : []));
     const isForeign = parts.some((part) => part.rule.hidden && this.#existing(part) === null);
     return isForeign ? (this.#site.live(one) ?? this.#site.spare(one)) : null;
   }
@@ -149,11 +151,18 @@ export class ValueChooser {
   async #fill({ literals, references }: Text): Promise<string> {
     let text = literals[0]!;
     for (const [index, { id, filter }] of references.entries()) {
-      text += filters.get(filter)!.apply(await this.choose(this.#find(id))) + literals[index + 1];
+      text += filters.get(filter)!.apply(await this.#valueOf(id)) + literals[index + 1];
       if (text.length > maxTextBytes)
         throw new Error(`with ${id}, the text exceeds 1 MiB: shorten that value`);
     }
     return text;
+  }
+
+  async #valueOf(id: string): Promise<string> {
+    const name = ownValueIn(id);
+    const value = name === null ? await this.choose(this.#find(id)) : this.#site.ownValues.get(name);
+    if (value === undefined) throw new Error(explainMissingValue(name!));
+    return value;
   }
 
   /**

@@ -17,6 +17,7 @@ import {
   withField,
   withoutStringData,
 } from '../../objects/edit-object.ts';
+import { ownValueIn } from './own-values.ts';
 import { completeId, filters, parseText, type Text } from './text.ts';
 
 export const generateAnnotation = 'trivet/generate';
@@ -98,6 +99,11 @@ export function describeInvalidRules(objects: readonly AnyObject[]): string | nu
   return first ? `${first[0].kind} ${first[0].metadata.name}: ${first[1]}.` : null;
 }
 
+/** Returns the names of the site's own values that the declaration uses. */
+export function ownValuesOf({ text }: Declaration): readonly string[] {
+  return text?.references.flatMap(({ id }) => ownValueIn(id) ?? []) ?? [];
+}
+
 function checkPlace({ object, name, path, rule, text }: Declaration): string | null {
   if (isSecret(object)) return secretKeyPattern.test(name) ? null : 'is not a valid key of a Secret';
   if (text === null || rule.hidden) return 'must have only "text", because only Secrets generate values';
@@ -115,7 +121,8 @@ function checkReferences({ owner, rule, text }: Declaration, byId: Declarations[
     return `has the private key ${rule.privateKey}, which must be declared as ${keyKinds.join(', ')}`;
   if (text && text.references.length > limits.references) return `uses more than ${limits.references} values`;
   for (const { id, filter } of text?.references ?? []) {
-    if (!byId.has(id)) return `uses ${id}, which is not generated: declare it, or write $$ for a dollar sign`;
+    if (!byId.has(id) && ownValueIn(id) === null)
+      return `uses ${id}, which is not generated: declare it, or write $$ for a dollar sign`;
     if (byId.get(id)?.text?.references.length)
       return `uses ${id}, which uses other values: use those instead`;
     if (!filters.has(filter))

@@ -29,8 +29,10 @@ import {
   type Declaration,
   generateAnnotation,
   hasGeneratedValues,
+  ownValuesOf,
   readDeclarations,
 } from './declarations.ts';
+import { explainMissingValue, readOwnValues } from './own-values.ts';
 import { decode, fromUnicode, toUnicode } from './text.ts';
 
 /** In the cluster, this annotation lists an object's generated fields. The rules can contain secret text. */
@@ -43,6 +45,8 @@ export interface ObjectValues {
   readonly observed: ApiObject | null;
   /** A sentence on why the object cannot be applied. */
   readonly fault: string | null;
+  /** The site's own values as they were read; null if the object uses none. */
+  readonly ownValues: ReadonlyMap<string, string> | null;
 }
 
 /** By the key of each object with generated values. */
@@ -73,7 +77,12 @@ export async function provideValues(
       ? null
       : (isSecret(one.object) ? decode : fromUnicode)(stringAt(object, ...one.path)) || null;
   };
+  const users = new Set(
+    declarations.all.filter((one) => ownValuesOf(one).length > 0).map(({ object }) => object),
+  );
+  const ownValues = users.size > 0 ? await readOwnValues(client) : new Map<string, string>();
   const chooser = new ValueChooser(declarations, {
+    ownValues,
     live,
     spare,
     sign,
@@ -90,7 +99,12 @@ export async function provideValues(
     const fields = await fieldsOf(visible.get(manifest) ?? [], chooser).catch(messageOf);
     const why = declarations.faults.get(manifest) ?? (typeof fields === 'string' ? fields : null);
     const fault = why && `Its values cannot be generated: ${why}.`;
-    values.set(key, { fields: typeof fields === 'string' ? [] : fields, observed, fault });
+    values.set(key, {
+      fields: typeof fields === 'string' ? [] : fields,
+      observed,
+      fault,
+      ownValues: users.has(manifest) ? ownValues : null,
+    });
   }
   const changed = [...chooser.chosen].filter(
     ([one, value]) => (one.text === null || chooser.adopted.has(one)) && value !== spare(one),
@@ -104,6 +118,17 @@ export async function provideValues(
     spares.set(owner, await writeSpare(client, owner, spares.get(owner) ?? null, data));
   }
   return values;
+}
+
+/** Returns a sentence about the first own value that the objects use and the site lacks; otherwise null. */
+export async function findMissingValue(
+  client: ApiClient,
+  objects: readonly AnyObject[],
+): Promise<string | null> {
+  const names = readDeclarations(objects).all.flatMap(ownValuesOf);
+  const ownValues = names.length > 0 ? await readOwnValues(client) : new Map();
+  const missing = names.find((name) => !ownValues.has(name));
+  return missing === undefined ? null : `A value is missing, because ${explainMissingValue(missing)}.`;
 }
 
 /** Whether a list has written the field without generating it. */

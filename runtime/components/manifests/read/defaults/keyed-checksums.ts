@@ -5,18 +5,20 @@
 import { createHmac } from 'node:crypto';
 import { randomBytes } from '../../../../base/host/random.ts';
 import type { ApiObject } from '../../../../kubernetes/api/objects/object-bytes.ts';
-import { stringAt } from '../../../../kubernetes/api/objects/read-path.ts';
+import { objectAt, stringAt } from '../../../../kubernetes/api/objects/read-path.ts';
 import { ApiError } from '../../../../kubernetes/api/status.ts';
 import type { ApiClient } from '../../../../kubernetes/client/api-client.ts';
 import { resources } from '../../../../kubernetes/client/object-ref.ts';
 import { namespace } from '../../apply/inventory.ts';
-import { withField } from '../../objects/edit-object.ts';
-import { referencesOf } from '../../objects/references.ts';
+import { type AnyObject, withField } from '../../objects/edit-object.ts';
+import { referencesOf, titleOf } from '../../objects/references.ts';
 import { checksumField } from './restart-on-change.ts';
 
 const metadata = { namespace, name: 'trivet-checksum-key' };
 
 export class KeyedChecksums {
+  /** The Secrets that use the site's own values. Those change without a release, so their content counts. */
+  followed: readonly AnyObject[] = [];
   readonly #client: ApiClient;
   #key = '';
 
@@ -29,8 +31,16 @@ export class KeyedChecksums {
     const plain = stringAt(manifest, ...checksumField);
     if (plain === '' || !usesSecret(manifest) || stringAt(live, ...checksumField) === plain) return manifest;
     this.#key ||= await this.#provideKey();
-    const keyed = createHmac('sha256', this.#key).update(plain).digest('hex').slice(0, plain.length);
-    return withField(manifest, checksumField, keyed);
+    const keyed = createHmac('sha256', this.#key).update(plain);
+    for (const { metadata } of this.followed.filter((secret) => uses(manifest, secret))) {
+      const ref = {
+        ...resources.secrets,
+        namespace: metadata.namespace || 'default',
+        name: metadata.name ?? '',
+      };
+      keyed.update(JSON.stringify(Object.entries(objectAt(await this.#client.find(ref), 'data')).sort()));
+    }
+    return withField(manifest, checksumField, keyed.digest('hex').slice(0, plain.length));
   }
 
   async #provideKey(): Promise<string> {
@@ -47,6 +57,14 @@ export class KeyedChecksums {
         ));
     return secret?.data?.key ?? '';
   }
+}
+
+/** Whether the workload restarts with the Secret's content. */
+export function uses(workload: AnyObject, secret: AnyObject): boolean {
+  return (
+    stringAt(workload, ...checksumField) !== '' &&
+    referencesOf(workload).some(({ title }) => title === titleOf(secret))
+  );
 }
 
 function usesSecret(workload: ApiObject): boolean {
