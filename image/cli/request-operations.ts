@@ -60,6 +60,13 @@ export const requestOperations: readonly FleetOperation[] = [
     run: runner('describe'),
   },
   {
+    usage: 'secret SITE SECRET/KEY',
+    summary: 'Print a value that a site has generated, such as a password',
+    options: ofObjects,
+    examples: ['trivet fleet secret oslo db/password -n shop'],
+    run: runner('secret'),
+  },
+  {
     usage: 'restart SITE KIND [NAME]',
     summary: 'Replace the pods of a workload at a site',
     options: [...ofObjects, hours],

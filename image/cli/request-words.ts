@@ -70,6 +70,14 @@ export function readObjectRequest(input: Input, action: string, words: readonly 
   return readOptions(input, action, { kind, name, namespace, selector, output, allNamespaces, ...ofLogs });
 }
 
+/** For `trivet fleet secret`. */
+export function readSecretRequest(input: Input, [word = '']: readonly string[]): WaitOptions {
+  const [name, key, ...more] = word.split('/');
+  if (more.length > 0)
+    throw wrong('Name the value as SECRET/KEY, such as db/password, and its namespace with -n.');
+  return readOptions(input, 'secret', { kind: 'secret', name, key, namespace: input.text('namespace') });
+}
+
 function readOptions(input: Input, action: string, parameters: object): WaitOptions {
   const number = (name: string, min: number, max: number): number | undefined => {
     const text = input.text(name);
@@ -96,6 +104,6 @@ function checkParameters(parameters: object): Parameters {
   const { data, error } = parametersSchema.safeParse(parameters);
   if (data) return data;
   const field = String(error.issues[0]?.path[0]);
-  const isArgument = ['kind', 'name', 'version', 'list'].includes(field);
+  const isArgument = ['kind', 'name', 'key', 'version', 'list'].includes(field);
   throw wrong(`${isArgument ? 'The ' : '--'}${field} ${error.issues[0]?.message}.`);
 }

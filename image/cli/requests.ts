@@ -19,7 +19,7 @@ import { sendRequest } from '../fleet/sites/requests/send-request.ts';
 import { SiteFiles } from '../fleet/sites/requests/site-files.ts';
 import { printable, printableLines } from '../fleet/status/printable.ts';
 import { fleetDirectoryOf } from './fleet-operation.ts';
-import { readObjectRequest, readSiteRequest } from './request-words.ts';
+import { readObjectRequest, readSecretRequest, readSiteRequest } from './request-words.ts';
 
 type Words = readonly string[];
 
@@ -31,6 +31,7 @@ const operations = {
   get: ofObjects('get'),
   describe: ofObjects('describe'),
   restart: ofObjects('restart-workload'),
+  secret,
   request,
   requests,
   bundle,
@@ -60,6 +61,12 @@ async function ask(files: SiteFiles, options: WaitOptions): Promise<string> {
   if (!isReading(options)) return printableLines([text]);
   if (text !== '') options.note(text);
   return output;
+}
+
+/** A pipe gets exactly the value. */
+async function secret(files: SiteFiles, input: Input, words: Words): Promise<string> {
+  const value = await ask(files, readSecretRequest(input, words));
+  return process.stdout.isTTY ? printableLines(value.trimEnd().split('\n')) : value;
 }
 
 async function request(files: SiteFiles, input: Input, words: Words): Promise<string> {

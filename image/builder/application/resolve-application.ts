@@ -40,6 +40,7 @@ import { checkUnlessPassed } from './remember-check.ts';
 import { titleOf } from './render/chart-objects.ts';
 import { renderAll } from './render/render.ts';
 import { chooseShipped } from './shipped-folders.ts';
+import { withVersion } from './with-version.ts';
 
 export interface ApplicationOptions
   extends Pick<ApplicationContext, 'cache' | 'offline' | 'lock' | 'warn' | 'environment' | 'onStep'>,
@@ -79,7 +80,7 @@ export async function resolveApplication(located: LocatedRecipe, file: string, o
   const rendered = await renderAll(resolved, plain, context);
   const { warn } = options;
   const merged = mergeManifests(withRecipeSecrets(mergeManifests(rendered.manifests, warn), resolved), warn);
-  const complete = applyDefaults(merged, { warn, fault });
+  const complete = applyDefaults(withVersion(merged, resolved.recipe.version), { warn, fault });
   const manifests = withReleaseRules(complete, resolved.recipe.release, file);
   if (!options.isReleased) await requireNoSecretsInRecipe(secrets, resolved, manifests, file);
   const aboutUndo = askForUndo(complete, located.written);

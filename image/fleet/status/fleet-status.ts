@@ -85,7 +85,8 @@ function withPending(site: SiteStatus, pending: readonly Pending[]): SiteStatus 
 }
 
 function isRunning(site: SiteStatus, name: string): boolean {
-  return site.versions.includes(name) || imagesAt(site).some((image) => endsWithName(image, name));
+  const images = [...imagesAt(site), ...imagesAt(site, '', ({ running }) => running)];
+  return site.versions.includes(name) || images.some((image) => endsWithName(image, name));
 }
 
 /** Returns a line such as "12 sites: 1 silent, 11 healthy". */

@@ -72,6 +72,26 @@ t.test('the summary says which sites run which release', async (t) => {
   );
 });
 
+t.test('images have the version that the user has named, and a hash only to tell builds apart', async (t) => {
+  const at = (version: string, wanted: string, found = wanted) => {
+    const [images, running] = [wanted, found].map((one) => [`trivet.local/web:1-${one.repeat(12)}`]);
+    return { applications: [{ name: 'Deployment web', images: images!, running: running!, version }] };
+  };
+  const readings = readingsOf(
+    [4, at('2.1', 'a')],
+    [3, at('2.0', 'b')],
+    [2, at('2.0', 'c')],
+    [1, at('2.1', 'a', 'b')],
+  );
+  const status = summarizeFleet(readings);
+  t.match(
+    formatFleet(status, { showsAll: false }),
+    /web: web:2.1 \(4\ssites\), web:2.0 \[b{12}\] \(3\ssites\), web:2.0 \[c{12}\] \(2\ssites\), web:1 \(1/,
+  );
+  t.match(formatSite(status.sites.find(({ name }) => name === 'shop-10')!), 'web: web:2.1 (runs web:1)');
+  t.equal(summarizeFleet(readings, { runs: ['web:2.1'] }).sites.length, 4);
+});
+
 t.test('formatSite calls a revision on trial neither applied nor not applied', async (t) => {
   const origin = 'fleet revision 8';
   const show = (outcome: string): string => {

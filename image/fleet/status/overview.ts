@@ -1,5 +1,6 @@
 /** Finds what sites have in common: problems, container images and revisions. Pure. */
-import { shortImage } from '../../../runtime/components/dashboard/page/format.ts';
+import type { Report } from '../../../runtime/components/fleet/format/report.ts';
+import { namedImage } from '../../../runtime/kubernetes/api/image-versions.ts';
 import {
   needsAttention,
   type SiteState,
@@ -7,6 +8,8 @@ import {
   siteStates,
   waitsForWindow,
 } from './assess-site.ts';
+
+export type Application = NonNullable<Report['applications']>[number];
 
 export interface SharedProblem {
   readonly state: SiteState;
@@ -18,7 +21,11 @@ export interface SharedProblem {
 export interface ApplicationSpread {
   readonly name: string;
   /** The images of the ready pods. The most common come first. */
-  readonly versions: readonly { readonly images: readonly string[]; readonly sites: number }[];
+  readonly versions: readonly {
+    readonly images: readonly string[];
+    readonly title: string;
+    readonly sites: number;
+  }[];
 }
 
 export interface RevisionSpread {
@@ -68,11 +75,32 @@ export function spreadApplications(sites: readonly SiteStatus[]): readonly Appli
   return [...Map.groupBy(all, ({ name }) => name)]
     .map(([name, same]) => ({
       name,
-      versions: [...Map.groupBy(same, ({ running }) => running.join()).values()]
-        .map((equal) => ({ images: equal[0]!.running, sites: equal.length }))
-        .sort((a, b) => b.sites - a.sites),
+      versions: spreadVersions(same),
     }))
     .sort((a, b) => b.versions.length - a.versions.length || (a.name < b.name ? -1 : 1));
+}
+
+/** Different builds with one name are told apart by their hashes. */
+function spreadVersions(all: readonly Application[]): ApplicationSpread['versions'] {
+  const titleOf = (one: Application) => namesOf(one).join(' + ');
+  const groups = [...Map.groupBy(all, (one) => `${titleOf(one)} ${one.running}`).values()];
+  const byTitle = Map.groupBy(groups, (equal) => titleOf(equal[0]!));
+  return groups
+    .map((equal) => {
+      const [title, images] = [titleOf(equal[0]!), equal[0]!.running];
+      const isAmbiguous = byTitle.get(title)!.length > 1;
+      return { images, title: isAmbiguous ? `${title} ${buildOf(images)}` : title, sites: equal.length };
+    })
+    .sort((a, b) => b.sites - a.sites);
+}
+
+/** The version belongs to the wanted images, so a pod of the previous release does not get it. */
+export function namesOf({ images, running, version }: Application, some = running): readonly string[] {
+  return some.map((image) => namedImage(image, images.includes(image) ? version : undefined));
+}
+
+export function buildOf(images: readonly string[]): string {
+  return `[${images.map((image) => /(?:-|@sha256:)([0-9a-f]{12})[0-9a-f]*$/.exec(image)?.[1] ?? image).join(' + ')}]`;
 }
 
 /** The newest comes first. A site can have a later revision than an outdated checkout knows. */
@@ -95,11 +123,15 @@ export function spreadRevisions(sites: readonly SiteStatus[]): readonly Revision
 }
 
 /** @param application a workload's name, with or without its namespace; '' for all */
-export function imagesAt({ report }: SiteStatus, application = ''): readonly string[] {
+export function imagesAt(
+  { report }: SiteStatus,
+  application = '',
+  read: (one: Application) => readonly string[] = namesOf,
+): readonly string[] {
   const chosen = report?.applications?.filter(
     ({ name }) => application === '' || endsWithName(name, application),
   );
-  return [...new Set(chosen?.flatMap(({ running }) => running))];
+  return [...new Set(chosen?.flatMap((one) => read(one)))];
 }
 
 /** `till:2` names `registry.example.net/shop/till:2`, with any digest, but not `still:2`. */
@@ -110,5 +142,5 @@ export function endsWithName(whole: string, name: string): boolean {
 }
 
 export function describeImages(images: readonly string[]): string {
-  return images.map(shortImage).join(' + ');
+  return images.join(' + ');
 }

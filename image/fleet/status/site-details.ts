@@ -3,6 +3,7 @@ import { bytes, duration } from '../../../runtime/components/dashboard/page/form
 import { formatLabels } from '../../../runtime/components/fleet/declaration.ts';
 import type { Report } from '../../../runtime/components/fleet/format/report.ts';
 import { describeTrial, type SiteStatus, trialOf } from './assess-site.ts';
+import { type Application, buildOf, namesOf } from './overview.ts';
 
 type Detail = readonly [term: string, lines: readonly string[]];
 
@@ -69,9 +70,11 @@ function reportDetails(report: Report, ageSeconds: number): readonly Detail[] {
   ];
 }
 
-function describeApplication({ name, images, running }: NonNullable<Report['applications']>[number]): string {
-  const wanted = `${name}: ${list(...images)}`;
-  return list(...running) === list(...images) ? wanted : `${wanted} (runs ${list(...running) || 'nothing'})`;
+function describeApplication(application: Application): string {
+  const { name, images, running } = application;
+  const [wanted, found] = [images, running].map((some) => list(...namesOf(application, some)));
+  if (list(...running) === list(...images)) return `${name}: ${wanted}`;
+  return `${name}: ${wanted} (runs ${found === wanted ? `another build ${buildOf(running)}` : found || 'nothing'})`;
 }
 
 function describeMachine({

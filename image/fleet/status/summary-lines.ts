@@ -1,7 +1,6 @@
 /** The lines of a fleet's summary that the terminal and the page share. They are not escaped yet. Pure. */
 import { count } from '../../../runtime/components/dashboard/page/format.ts';
 import type { FleetStatus } from './fleet-status.ts';
-import { describeImages } from './overview.ts';
 
 const maxItems = 4;
 
@@ -24,9 +23,7 @@ export function releaseLines(
     ...(applied.length > 0 ? [['Revisions', firstOf(applied)] as const] : []),
     ...rollouts.map((text) => ['Rollout', text] as const),
     ...applications.slice(0, maxApplications).map(({ name, versions }) => {
-      const texts = versions.map(
-        (one) => `${describeImages(one.images) || 'no ready pod'} (${count(one.sites, 'site')})`,
-      );
+      const texts = versions.map((one) => `${one.title || 'no ready pod'} (${count(one.sites, 'site')})`);
       return [name, firstOf(texts)] as const;
     }),
     ...(hidden > 0 ? [['Further applications', String(hidden)] as const] : []),

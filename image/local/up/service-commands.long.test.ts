@@ -76,7 +76,7 @@ t.test('the everyday commands', { ...withNodes, timeout }, async (t) => {
   const table = await command.output('ps');
   t.match(
     table,
-    /^init +finished .*\nmigrate +finished .*\nmy-db +running +node-\d +0 +8080->80\/tcp\nnightly +scheduled\nvpn +running .*\nweb +running /m,
+    /^init +finished .*\nmigrate +finished .*\nmy-db +running +node-\d +0 +8080->80\/tcp +[\w-]+:1\nnightly +scheduled +\S+\nvpn +running .*\nweb +running /m,
   );
   t.has(await trivet('logs', 'my_db'), { code: 0, out: 'db-1 is up\n' });
   t.match(await say('logs --all'), /my-db +\| db-1 is up/);

@@ -2,6 +2,7 @@
 
 import type { ApiAccess } from '../../cluster/operator/api-request.ts';
 import { hasEnded } from '../../components/problems/application-problems.ts';
+import { namedImage, versionOf } from '../../kubernetes/api/image-versions.ts';
 import type { Service as Network, Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { isStopped } from '../../kubernetes/api/service-commands.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
@@ -25,8 +26,9 @@ export async function psCommand(api: ApiAccess, input: Input): Promise<void> {
     row.node ?? '',
     String(row.restarts ?? ''),
     [...row.ports.slice(0, maxShownPorts), ...(row.ports.length > maxShownPorts ? ['…'] : [])].join(', '),
+    row.image,
   ]);
-  const table = alignColumns([['SERVICE', 'STATE', 'MACHINE', 'RESTARTS', 'PORTS'], ...cells]);
+  const table = alignColumns([['SERVICE', 'STATE', 'MACHINE', 'RESTARTS', 'PORTS', 'IMAGE'], ...cells]);
   print(input, rows, rows.length > 0 ? table : ['The cluster has no services.']);
 }
 
@@ -34,6 +36,7 @@ export function rowsOf(service: Service, all: readonly Pod[], networks: readonly
   const { title, container, workload } = service;
   const rowOf = (state: string, pod?: Pod, ports: readonly string[] = []) => ({
     service: title,
+    image: imageOf(service, pod),
     state,
     node: pod?.spec?.nodeName ?? null,
     pod: pod?.metadata?.name ?? null,
@@ -50,6 +53,16 @@ export function rowsOf(service: Service, all: readonly Pod[], networks: readonly
     ...(rows.length > 0 ? rows : [rowOf(describeIdle(service, last), last, ports)]),
     ...runs.map((pod) => rowOf('one-off command', pod)),
   ];
+}
+
+/** The workload's version says nothing about a pod that still has the previous image. */
+function imageOf({ workload, template, container }: Service, pod: Pod | undefined): string {
+  const [wanted = '', running = wanted] = [template.spec, pod?.spec].map(
+    (spec) =>
+      [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])].find(({ name }) => name === container)
+        ?.image,
+  );
+  return namedImage(running, running === wanted ? versionOf(workload) : undefined);
 }
 
 function describeIdle({ workload, container }: Service, last: Pod | undefined): string {

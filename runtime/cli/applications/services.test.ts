@@ -1,5 +1,6 @@
 /** The parts of the commands that need no cluster. `up/service-commands.long.test.ts` runs them. */
 import t from 'tap';
+import { withAnnotation, withField } from '../../components/manifests/objects/edit-object.ts';
 import { applicationProblems } from '../../components/problems/application-problems.ts';
 import { isShownEverywhere } from '../../components/problems/show-problems.ts';
 import { dockerAnnotation, dockerRulesOf } from '../../kubernetes/api/docker-rules.ts';
@@ -65,6 +66,20 @@ t.test('a stopped service is shown as stopped, and not as down', async (t) => {
     problems.map((one) => [one.code, isShownEverywhere(one)]),
     [['ApplicationStopped', true]],
   );
+});
+
+t.test('ps shows the version that the user has named', async (t) => {
+  const imageOf = (image: string) => {
+    const workload = withAnnotation(deployment('default', ['web']), 'trivet/version', '2.1');
+    const [service] = servicesOf(
+      withField(workload, ['spec', 'template', 'spec', 'containers'], [{ name: 'web', image }]),
+    );
+    return rowsOf(service!, [], [])[0]?.image;
+  };
+  t.equal(imageOf('trivet.local/web:1-6706c6c40e49'), 'web:2.1');
+  t.equal(imageOf('example.net/shop/web:7-6706c6c40e49'), 'web:7');
+  t.equal(imageOf(`postgres:17@sha256:${'a'.repeat(64)}`), 'postgres:17');
+  t.equal(imageOf(`postgres@sha256:${'a'.repeat(64)}`), 'postgres@sha256:aaaaaaaaaaaa');
 });
 
 t.test('services are ordered by what they need', async (t) => {

@@ -23,7 +23,7 @@ const ofTrivet = wordsOf(`
   privileged-files rebound release released-objects replacement replaces replaces-volumes restart restore
   restore-awaits-nodes retained-by-restore retention revision root-image run served-before served-by-host shared short-runs
   snapshot-of-handover snapshot-owner snapshot-set snapshot-time spare-copy stalled-seconds stopped stopped-writers
-  storage switched-off system system-copy trial v1 wanted-image wireguard-key witness
+  storage switched-off system system-copy trial v1 version wanted-image wireguard-key witness
 `);
 /** Users write these after `trivet.local/`. */
 const withOldPrefix = ['enforce-size'];

@@ -7,7 +7,7 @@ import { servePuts } from '../../../../runtime/components/bucket/testing/put-ser
 import { runSite } from '../../../../runtime/components/fleet/testing/run-site.ts';
 import { resources } from '../../../../runtime/kubernetes/client/object-ref.ts';
 import { until } from '../../../../runtime/testing/until.ts';
-import { readObjectRequest, readSiteRequest } from '../../../cli/request-words.ts';
+import { readObjectRequest, readSecretRequest, readSiteRequest } from '../../../cli/request-words.ts';
 import { readFleet } from '../fleet-directory.ts';
 import { changeKeys } from '../keys/change-keys.ts';
 import { addPerson } from '../keys/change-people.ts';
@@ -145,6 +145,33 @@ t.test('the site checks the signer’s role, and only the asker can open an answ
   const mistaken = new SiteFiles({ ...access, person: { ...bob, role: 'operator' } }, fleet.site);
   await t.rejects(ask(ofSite('unpin'), mistaken), /the site knows bob as support/);
   t.notMatch(site.calls.join(), 'bob');
+});
+
+t.test('only a publisher reads a generated value, and the report has only the request', async (t) => {
+  await site.client.create(resources.secrets, {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { namespace: 'shop', name: 'db', annotations: { 'trivet/generated': 'password,url' } },
+    stringData: { password: 'sésame', url: 'b', other: 'c' },
+  });
+  const read = (word: string, through = files) =>
+    ask({ ...readSecretRequest(new Input([], { namespace: 'shop' }), [word]), ...quickly }, through);
+  const access = await accessIn(ofBob);
+  t.equal((await read('db/password')).output, 'sésame');
+  t.equal(await new SiteFiles(access, fleet.site).answer(), null);
+  await t.rejects(read('db/other'), /generated keys of db: password, url/);
+  await t.rejects(read('pin/pin'), /has not generated the Secret pin/);
+  await t.rejects(
+    read('db/password', new SiteFiles(access, fleet.site)),
+    /needs the role publisher, but bob/,
+  );
+  const mistaken = new SiteFiles({ ...access, person: { ...bob, role: 'publisher' } }, fleet.site);
+  await t.rejects(read('db/password', mistaken), /the site knows bob as support/);
+  await site.tick(20);
+  const report = await files.report();
+  const done = report.requests?.filter(({ action, state }) => action === 'secret' && state === 'done');
+  t.has(done, [{ by: 'owner/ada', target: 'secret/db password -n shop' }]);
+  t.notMatch(JSON.stringify(report), /sésame/);
 });
 
 for (const conditions of ['obeyed', 'ignored', 'refused'] as const)

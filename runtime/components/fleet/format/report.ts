@@ -88,7 +88,9 @@ const reportSchema = z.object({
     }),
   ),
   /** The workloads, with the images that their templates name and that their ready pods run. */
-  applications: z.array(z.object({ name: text, images: z.array(text), running: z.array(text) })).optional(),
+  applications: z
+    .array(z.object({ name: text, images: z.array(text), running: z.array(text), version: text.optional() }))
+    .optional(),
   /** Only the enabled addons. */
   addons: z.array(z.object({ name: text, state: text })),
   updates: z

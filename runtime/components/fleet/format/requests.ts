@@ -1,6 +1,7 @@
 /** The actions of requests, their parameters, and their answers. Pure. */
 import * as z from 'zod';
 import { maxOpenMinutes } from '../../../admin/remote-access.ts';
+import { secretKeyPattern } from '../../../config/secrets-schema.ts';
 import type { Right } from './roles.ts';
 
 /** These requests wait for a machine that is offline. */
@@ -11,6 +12,7 @@ const rights: Readonly<Record<string, Right>> = {
   logs: 'debug',
   get: 'debug',
   describe: 'debug',
+  secret: 'publish',
 };
 
 /** Every action that is not known to only read counts as a change. */
@@ -19,7 +21,12 @@ export function rightFor(action: string): Right {
 }
 
 export function isReading({ action }: { readonly action: string }): boolean {
-  return rightFor(action) === 'debug';
+  return action === 'secret' || !needsRecord({ action });
+}
+
+/** Whether the request may run only after the machine has recorded it. Reading cannot push such records out. */
+export function needsRecord({ action }: { readonly action: string }): boolean {
+  return rightFor(action) !== 'debug';
 }
 
 /** A site polls quickly for at most this time after a request, whatever the request says. */
@@ -37,6 +44,7 @@ export const parametersSchema = z
     kind: step,
     name: step,
     namespace: step,
+    key: z.string().regex(secretKeyPattern, 'must be a key of the Secret, such as password'),
     allNamespaces: z.boolean(),
     selector: z.string().max(300, 'must have at most 300 characters'),
     output: z.enum(['wide', 'yaml', 'json'], 'must be wide, yaml or json'),
@@ -57,6 +65,7 @@ export function formatParameters(parameters: Parameters = {}): string {
   const { kind, name, namespace, allNamespaces, selector, container, version, list, minutes } = parameters;
   const words = [
     name ? `${kind}/${name}` : kind,
+    parameters.key,
     version,
     list,
     minutes && `${minutes} min`,

@@ -2,6 +2,7 @@
 
 import type { Problem } from '../../../base/problems/problem.ts';
 import { bySeverity } from '../../../base/problems/problem.ts';
+import { versionOf } from '../../../kubernetes/api/image-versions.ts';
 import type { PodSpec } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { idOf, isOfWorkload, isReady, ownerOf, type Workloads } from '../../problems/application-problems.ts';
 import type { Delays } from '../../problems/delays.ts';
@@ -43,7 +44,8 @@ export function listImages({
     sets.map(({ metadata, spec }) => {
       const name = idOf({ kind, namespace: metadata?.namespace ?? '', name: metadata?.name ?? '' });
       const running = imagesOf(podsOf.get(name)?.map((pod) => pod.spec) ?? []);
-      return { name, images: imagesOf([spec?.template?.spec]), running };
+      const version = versionOf({ metadata });
+      return { name, images: imagesOf([spec?.template?.spec]), running, ...(version && { version }) };
     }),
   );
   let characters = 0;

@@ -1,6 +1,6 @@
 /** Chooses the requests that a machine remembers, and that a report lists. Pure. */
 import type { Outcome } from '../format/report.ts';
-import { isReading } from '../format/requests.ts';
+import { needsRecord } from '../format/requests.ts';
 
 /** Older requests are dropped. Changes are counted apart, so that reading cannot push them out. */
 const maxOfEachKind = 20;
@@ -13,7 +13,7 @@ export function recentRequests(outcomes: readonly Outcome[], now: number): Outco
     .map((same) => same[0]!)
     .filter(({ time = 0 }) => now - time < maxAgeMilliseconds)
     .sort((a, b) => b.number - a.number);
-  const kinds = Map.groupBy(distinct, (one) => isReading(one) || one.isForbidden === true);
+  const kinds = Map.groupBy(distinct, (one) => !needsRecord(one) || one.isForbidden === true);
   const kept = new Set([...kinds.values()].flatMap((same) => same.slice(0, maxOfEachKind)));
   return distinct.filter((one) => kept.has(one));
 }

@@ -9,7 +9,7 @@ import { seal } from '../format/envelope.ts';
 import { pathOf } from '../format/layout.ts';
 import { requestSchema, type SiteRequest } from '../format/orders.ts';
 import type { Outcome, Report } from '../format/report.ts';
-import { formatParameters, isReading, maxStayMinutes, rightFor } from '../format/requests.ts';
+import { formatParameters, isReading, maxStayMinutes, needsRecord, rightFor } from '../format/requests.ts';
 import { lowestRole, mayDo, type Signer } from '../format/roles.ts';
 import { fetchOrder } from '../orders/fetch-order.ts';
 import type { SiteAccess } from '../site-identity.ts';
@@ -128,7 +128,7 @@ export class RequestRunner {
       if (refusal === null) this.#quickUntil = clock.now() + Math.min(stayMinutes, maxStayMinutes) * 60_000;
       // The number is on disk before a change runs, or a restart would repeat itself for ever.
       await keep({ state: 'running', text: '' }).catch(
-        (error) => isReading(request) || Promise.reject(error),
+        (error) => !needsRecord(request) || Promise.reject(error),
       );
       if (refusal !== null) throw new Error(refusal);
       return await runAction(this.#options, { ...request, by, site: site.key.name, time: facts.time });

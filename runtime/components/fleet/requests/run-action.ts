@@ -18,6 +18,7 @@ import type { Outcome } from '../format/report.ts';
 import { maxAnswerCharacters, type Parameters } from '../format/requests.ts';
 import { type Api, findTarget, type Shown } from './find-objects.ts';
 import { readLog } from './read-log.ts';
+import { readSecret } from './read-secret.ts';
 import { describeObject, getObjects } from './show-objects.ts';
 
 export interface ActionServices {
@@ -44,6 +45,7 @@ const apiActions = new Map<string, ApiAction>([
   ['logs', readLog],
   ['get', getObjects],
   ['describe', describeObject],
+  ['secret', readSecret],
   ['restart-workload', restartWorkload],
 ]);
 const apiMilliseconds = 60_000;

@@ -137,7 +137,12 @@ function isFixed(live: ApiObject | null | undefined, one: Declaration): boolean 
 }
 
 function isGenerated(live: ApiObject | null | undefined, { name }: Declaration): boolean {
-  return annotationOf(live, generatedAnnotation).split(',').includes(name);
+  return generatedFieldsOf(live).includes(name);
+}
+
+/** The keys or pointers that rules have filled in an object of the cluster. */
+export function generatedFieldsOf(live: ApiObject | null | undefined): readonly string[] {
+  return annotationOf(live, generatedAnnotation).split(',').filter(Boolean);
 }
 
 async function fieldsOf(declarations: readonly Declaration[], chooser: ValueChooser) {
