@@ -33,6 +33,10 @@ export const applyOperations: readonly FleetOperation[] = [
         ],
         { excludes: ['--pause'] },
       ),
+      withRule(
+        ['--update-images', 'Pull moved tags, and build the images again although their files are unchanged'],
+        { excludes: ['--pause'] },
+      ),
       ...waveRules.map((option) => withRule(option, { excludes: ['--pause', '--all-at-once'] })),
       ...waveActions,
       withRule(['--all-at-once', 'End the rollout, and publish for all sites'], {

@@ -1,6 +1,7 @@
 /** Runs the operations of `apply-operations.ts`. Each returns the lines to print. */
 
 import type { Input } from '../../runtime/cli/words/command.ts';
+import { megabytes } from '../../runtime/cluster/backup/manifest.ts';
 import { configurationSchema } from '../../runtime/components/fleet/format/orders.ts';
 import { BuildError } from '../base/build-error.ts';
 import { readInput } from '../builder/recipe/read-input.ts';
@@ -16,7 +17,7 @@ import { openRenderer } from '../fleet/sites/render/site-renderer.ts';
 import { pauseRevision } from '../fleet/sites/waves/pause-revision.ts';
 import { printable } from '../fleet/status/printable.ts';
 import { describeRollout, formatRollout } from '../fleet/waves/describe-rollout.ts';
-import { fleetDirectoryOf, warn } from './fleet-operation.ts';
+import { fleetDirectoryOf, showProgress, warn } from './fleet-operation.ts';
 import { readRules } from './fleet-rollout.ts';
 import { explainFailure } from './sites.ts';
 
@@ -36,18 +37,25 @@ async function apply(directory: string, input: Input): Promise<Words> {
     const revision = await pauseRevision(await openAccess(directory, await readFleet(directory)), warn);
     return [`The rollout of revision ${revision} is paused until --resume.`];
   }
-  const { revision, changed, unchanged, skipped, step, commit } = await publishConfiguration(directory, {
-    isDryRun,
-    force: input.flag('force'),
-    overwrite: input.flag('overwrite'),
-    isUrgent: input.flag('now'),
-    allowRemoval: input.flag('allowRemoval'),
-    waves: { action, rules },
-    warn,
-  });
+  const { revision, changed, unchanged, skipped, step, commit, uploadedBytes } = await publishConfiguration(
+    directory,
+    {
+      isDryRun,
+      force: input.flag('force'),
+      overwrite: input.flag('overwrite'),
+      isUrgent: input.flag('now'),
+      allowRemoval: input.flag('allowRemoval'),
+      waves: { action, rules },
+      warn,
+      updatesImages: input.flag('updateImages'),
+      onStep,
+      onProgress: (bytes) => showProgress(`Uploaded ${megabytes(bytes)}`),
+    },
+  ).finally(() => showProgress(''));
   if (step.stored?.rollout.state === 'paused' || skipped.length > 0) process.exitCode = 1;
   const left = skipped.length > 0 ? [`Not published, until they are updated: ${nameSites(skipped)}`] : [];
-  const notes = [...describeStep(step), ...left];
+  const uploads = uploadedBytes > 0 ? [`Uploaded ${megabytes(uploadedBytes)} of images.`] : [];
+  const notes = [...uploads, ...describeStep(step), ...left];
   if (changed.length === 0) return notes.length > 0 ? notes : ['No site has changes.'];
   const share = `${changed.length} of ${changed.length + unchanged + skipped.length} sites`;
   return [
@@ -58,6 +66,10 @@ async function apply(directory: string, input: Input): Promise<Words> {
     ...(isDryRun || commit ? [] : ['Colleagues need fleet.json together with your changes: commit both.']),
     ...notes,
   ];
+}
+
+function onStep(text: string): void {
+  process.stderr.write(`${printable(text)}\n`);
 }
 
 function readWaves(input: Input) {
@@ -92,7 +104,10 @@ async function render(directory: string, input: Input, [name = '']: Words): Prom
     process.stderr.write(`${text}\n`);
     process.exitCode = 1;
   };
-  using renderer = await openRenderer(fleet, { directory, environment: process.env, warn, fault }, [site]);
+  const context = { directory, environment: process.env, warn, fault, onStep };
+  using renderer = await openRenderer(fleet, { ...context, access: () => openAccess(directory, fleet) }, [
+    site,
+  ]);
   return [formatConfiguration(await renderer.contentOf(site), input.flag('secrets')).slice(0, -1)];
 }
 

@@ -1,6 +1,5 @@
 /** Runs `trivet fleet image`. Each action returns the lines to print. */
 
-import { redrawLine } from '../../runtime/base/terminal-output.ts';
 import { alignColumns } from '../../runtime/cli/align-columns.ts';
 import type { Input } from '../../runtime/cli/words/command.ts';
 import { megabytes } from '../../runtime/cluster/backup/manifest.ts';
@@ -15,7 +14,7 @@ import { pruneImages } from '../fleet/sites/images/prune-images.ts';
 import { knownPlatforms } from '../fleet/sites/images/read-source.ts';
 import { openAccess } from '../fleet/sites/order-files.ts';
 import { printableLines } from '../fleet/status/printable.ts';
-import { fleetDirectoryOf, warn } from './fleet-operation.ts';
+import { fleetDirectoryOf, showProgress, warn } from './fleet-operation.ts';
 import { explainExpected } from './requests.ts';
 
 type Lines = readonly string[];
@@ -44,16 +43,15 @@ async function add(directory: string, input: Input, source: string): Promise<Lin
     throw new BuildError('usage', '--name must be the name of an image, such as till:2.1.');
   if (platforms.some((one) => !knownPlatforms.includes(one)))
     throw new BuildError('usage', `--platform must be ${knownPlatforms.join(' or ')}.`);
-  const show = (text: string) => void (process.stderr.isTTY && redrawLine(process.stderr, text));
   const options = {
     name,
     platforms,
     force: input.flag('force'),
-    onProgress: (bytes: number) => show(`Uploaded ${megabytes(bytes)}`),
+    onProgress: (bytes: number) => showProgress(`Uploaded ${megabytes(bytes)}`),
   };
   const access = await openAccess(directory, await readFleet(directory));
-  show(`Reading ${source}`);
-  const { added, uploadedBytes } = await addImages(access, source, options).finally(() => show(''));
+  showProgress(`Reading ${source}`);
+  const { added, uploadedBytes } = await addImages(access, source, options).finally(() => showProgress(''));
   return [
     ...added.map((one) => `The bucket has ${one.name} for ${one.platforms.join(', ')}.`),
     `Uploaded ${megabytes(uploadedBytes)}. Commit images.json with the manifests that name the image, and run: trivet fleet apply`,

@@ -1,5 +1,6 @@
 /** An operation of `trivet fleet`, as data, and the check of a command line against it. */
 
+import { redrawLine } from '../../runtime/base/terminal-output.ts';
 import type { Input, Option } from '../../runtime/cli/words/command.ts';
 import { onlyFor, operationName } from '../../runtime/cli/words/operations.ts';
 import { BuildError } from '../base/build-error.ts';
@@ -23,6 +24,11 @@ export function fleetDirectoryOf(input: Input): string {
 
 export function warn(text: string): void {
   process.stderr.write(`warning: ${text}\n`);
+}
+
+/** Replaces the last such line on a terminal. */
+export function showProgress(text: string): void {
+  if (process.stderr.isTTY) redrawLine(process.stderr, text);
 }
 
 /** The options of all operations. Each is marked with its operation, unless all operations take it. */

@@ -61,7 +61,7 @@ async function tagOf(image: RecipeImage, recipe: Recipe, { packagesOf }: PinOpti
   return `${old}-${hash('sha256', JSON.stringify(inputs)).slice(0, 12)}`;
 }
 
-function inputsOf(image: RecipeImage): string {
+export function inputsOf(image: RecipeImage): string {
   return JSON.stringify(canonical(image), (key, value) => (localFields.includes(key) ? undefined : value));
 }
 

@@ -46,7 +46,7 @@ export async function provideImages(
       image.build && images.find(({ build, digest }) => build && digest && digest === image.digest);
     if (twin)
       context.warn(
-        `${place}: the image ${image.name} has the same content as ${twin.name}, so it is built and stored twice. Use one image for both: in a Compose file, give both services the same "image"`,
+        `${place}: the image ${image.name} has the same content as ${twin.name}, so it is stored twice. Use one image for both: in a Compose file, give both services the same "image"`,
       );
     images.push(image.node ? { ...image, uses: usesOf(image, manifests) } : image);
   };
@@ -152,7 +152,7 @@ function nameOnNode(name: string): string {
 }
 
 /** Finds how the containers of the objects start an image. */
-function usesOf(image: RecipeImage, manifests: readonly ParsedManifest[]): readonly ImageUse[] {
+export function usesOf(image: RecipeImage, manifests: readonly ParsedManifest[]): readonly ImageUse[] {
   const names = [image.reference, ...contentNamesOf(image)];
   const objects = manifests.map(({ object }) => object);
   // A variable can come from any Secret or ConfigMap.

@@ -14,6 +14,10 @@ import { isVariablesFile, privateKindOf } from '../secrets/private-files.ts';
 import { isInside, Project } from '../secrets/project.ts';
 import { surveyFolder } from '../secrets/survey-folder.ts';
 
+interface Shipping extends Pick<LocatedRecipe, 'placeOf'> {
+  readonly recipe: Readonly<Pick<LocatedRecipe['recipe'], 'files' | 'images'> & { ship: readonly string[] }>;
+}
+
 interface Context {
   readonly project: Project;
   readonly file: string;
@@ -22,11 +26,11 @@ interface Context {
 }
 
 /** Returns the recipe with the patterns that its folders need. @throws BuildError with all faults */
-export function chooseShipped(
-  located: LocatedRecipe,
+export function chooseShipped<Located extends Shipping>(
+  located: Located,
   file: string,
   warn: (text: string) => void,
-): LocatedRecipe {
+): Located {
   const { recipe, placeOf } = located;
   const directory = path.resolve(path.dirname(file));
   const project = new Project(directory, recipe.ship);

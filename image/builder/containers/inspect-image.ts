@@ -48,10 +48,14 @@ export async function inspectImage(image: ImageToInspect): Promise<InspectedImag
   return inspectLayout(layout, image);
 }
 
-/** The layout must stay open until the last question is answered. */
+/**
+ * The layout must stay open until the last question is answered.
+ * @param fetchLayers is called before the layers are read
+ */
 export async function inspectLayout(
   layout: OciLayout,
   { architecture, cache }: Pick<ImageToInspect, 'architecture' | 'cache'>,
+  fetchLayers?: () => Promise<void>,
 ): Promise<InspectedImage> {
   const manifest = await chooseImage(layout, architecture);
   const { config } = await readDocument(layout, manifest.config, configSchema);
@@ -60,6 +64,7 @@ export async function inspectLayout(
   const ask = async (key: string, question: Question): Promise<string | null> => {
     const known = await readFile(fileOf(key), 'utf8').catch(() => null);
     if (known !== null) return JSON.parse(known);
+    await fetchLayers?.();
     await using work = await temporaryDirectory(cache, 'inspecting');
     const { root } = await mergeLayers(layout, { architecture, workDirectory: work.directory });
     await mkdir(path.dirname(fileOf(key)), { recursive: true });

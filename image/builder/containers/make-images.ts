@@ -62,27 +62,37 @@ export async function makeImages(options: MakeImagesOptions): Promise<readonly M
   ];
   for (const image of options.images) {
     const packages = options.packages.find(({ name }) => name === image.name)?.packages ?? [];
-    // Leave out the paths of archives and projects: their digests identify them, wherever they are.
-    const pinned = { ...image, archive: null, build: undefined, uses: undefined, node: image.node?.digest };
-    const inputs = [pinned, packages.map(({ sha256 }) => sha256)];
-    const files = packages.map(options.packageFile ?? ((item) => packageFile(options.cache, item)));
-    const read = async (workDirectory: string) => ({
-      ...(await readContent(image, files, { ...options, workDirectory })),
-      ...(image.contentTag !== undefined && { aliases: contentNamesOf(image) }),
-    });
-    const result = await makeImage(options, image.name, image.reference, inputs, read);
-    const findings = await checkMadeImage(image, { ...options, directory: result.directory, packages });
-    reportFindings(image, findings, options.warn ?? (() => {}));
-    made.push(result);
+    made.push(await makeRecipeImage(image, packages, options));
   }
   return made;
+}
+
+type ImageOptions = Omit<MakeImagesOptions, 'images' | 'packages' | 'pause'>;
+
+export async function makeRecipeImage(
+  image: RecipeImage,
+  packages: ImagePackages['packages'],
+  options: ImageOptions,
+): Promise<MadeImage> {
+  // Leave out the paths of archives and projects: their digests identify them, wherever they are.
+  const pinned = { ...image, archive: null, build: undefined, uses: undefined, node: image.node?.digest };
+  const inputs = [pinned, packages.map(({ sha256 }) => sha256)];
+  const files = packages.map(options.packageFile ?? ((item) => packageFile(options.cache, item)));
+  const read = async (workDirectory: string) => ({
+    ...(await readContent(image, files, { ...options, workDirectory })),
+    ...(image.contentTag !== undefined && { aliases: contentNamesOf(image) }),
+  });
+  const result = await makeImage(options, image.name, image.reference, inputs, read);
+  const findings = await checkMadeImage(image, { ...options, directory: result.directory, packages });
+  reportFindings(image, findings, options.warn ?? (() => {}));
+  return result;
 }
 
 /** `resolveApplication` has set the digests, has run the engine for `build`, and has filled the cache. */
 async function readContent(
   image: RecipeImage,
   packageFiles: readonly string[],
-  options: MakeImagesOptions & { readonly workDirectory: string },
+  options: ImageOptions & { readonly workDirectory: string },
 ): Promise<ImageContent> {
   if (image.archive !== undefined)
     return readArchiveImage({ ...options, file: path.resolve(options.recipeDirectory, image.archive) });

@@ -8,10 +8,12 @@ type Written = Readonly<Record<string, unknown>>;
 /** Fields that contain a path or a list of paths. */
 const pathFields = ['certificates', 'keys', 'manifests', 'kustomize', 'ship'];
 
-export function relocate(written: Written, from: string, to: string): Written {
+/** @param to null for absolute paths */
+export function relocate(written: Written, from: string, to: string | null): Written {
   const move = (value: unknown): unknown => {
     if (Array.isArray(value)) return value.map(move);
     if (typeof value !== 'string' || path.isAbsolute(value) || value.includes('-----BEGIN')) return value;
+    if (to === null) return path.join(from, value);
     return path.relative(to, path.join(from, value)).replaceAll(path.sep, '/') || '.';
   };
   const moved = new Map(Object.entries(written));

@@ -65,7 +65,7 @@ export function withImages({ recipe, written }: ParsedRecipe, images: RecipeImag
 }
 
 /** Embeds the files of a container image, and records the digests of its archive or folders. */
-async function resolveImage(image: RecipeImage, file: string, keys?: string): Promise<RecipeImage> {
+export async function resolveImage(image: RecipeImage, file: string, keys?: string): Promise<RecipeImage> {
   const { archive, files, folders } = image;
   const directory = path.dirname(file);
   const pin = async (

@@ -72,9 +72,15 @@ const agentSchema = z
   .partial();
 
 const architectureName = z.enum(architectureNames as readonly [ArchitectureName, ...ArchitectureName[]]);
-const architectureSchema = z
+export const architectureSchema = z
   .union([architectureName, z.array(architectureName).min(1)])
   .transform((value) => [...new Set([value].flat())]);
+export const versionSchema = z
+  .string()
+  .regex(
+    /^[0-9A-Za-z][0-9A-Za-z.~-]{0,31}$/,
+    'must be 1 to 32 letters, digits, dots, hyphens or ~ in quotes, and start with a letter or digit',
+  );
 const moduleName = z.string().regex(/^[\w-]+$/, 'must be the name of a kernel module, such as ixgbe');
 const consoleName = z
   .string()
@@ -95,12 +101,7 @@ export const recipeFields = z.strictObject({
   name: imageName.describe(
     'Part of the image’s file name: lower-case letters, digits, hyphens and underscores.',
   ),
-  version: z
-    .string()
-    .regex(
-      /^[0-9A-Za-z][0-9A-Za-z.~-]{0,31}$/,
-      'must be 1 to 32 letters, digits, dots, hyphens or ~ in quotes, and start with a letter or digit',
-    )
+  version: versionSchema
     .optional()
     .describe(
       'The image’s version. An update must have a higher version. The default is Trivet’s own version.',

@@ -37,7 +37,12 @@ export interface PublishOptions {
   readonly allowRemoval?: boolean;
   readonly waves?: WavesRequest;
   readonly environment?: NodeJS.ProcessEnv;
+  /** Pull and build the images again, even if the bucket has images from the same inputs. */
+  readonly updatesImages?: boolean;
   readonly warn: (text: string) => void;
+  /** Gets the slow steps, and the lines of a container engine. */
+  readonly onStep?: (text: string) => void;
+  readonly onProgress?: (uploadedBytes: number) => void;
 }
 
 export interface Published {
@@ -46,6 +51,8 @@ export interface Published {
   readonly unchanged: number;
   /** The sites that get nothing, because their Trivet is too old. */
   readonly skipped: readonly string[];
+  /** The bytes of the images. */
+  readonly uploadedBytes: number;
   readonly step: RevisionStep;
   /** Undefined unless exactly the files of this commit were published. */
   readonly commit: string | undefined;
@@ -72,7 +79,9 @@ export async function publishConfiguration(directory: string, options: PublishOp
   const commit = await history.cleanCommit();
   for (const folder of await history.emptySubmodules())
     fault(`${folder} is empty, so sites would delete its objects: git submodule update --init`);
-  using renderer = await openRenderer(fleet, { directory, environment, warn, fault });
+  const { updatesImages, onStep, onProgress = () => {} } = options;
+  const ofImages = { access: async () => access, updatesImages, onStep };
+  using renderer = await openRenderer(fleet, { directory, environment, warn, fault, ...ofImages });
   const run = { ...options, access, renderer, history };
   await using lock = options.isDryRun
     ? null
@@ -104,7 +113,16 @@ export async function publishConfiguration(directory: string, options: PublishOp
     site: one.site.name,
     changes: step.held.has(one) ? [readersChange] : one.changes,
   }));
-  const result = { revision, changed, unchanged: compared.length - due.length, skipped, step, commit };
+  const uploadedBytes = lock === null ? 0 : await renderer.images.upload({ force, onProgress });
+  const result = {
+    revision,
+    uploadedBytes,
+    changed,
+    unchanged: compared.length - due.length,
+    skipped,
+    step,
+    commit,
+  };
   if (lock === null) return result;
   // The revision is recorded first, so that the uploads of a killed run do not look like a colleague's.
   for (const { site, found, isCurrent } of compared) if (isCurrent) site.published = { revision: found };

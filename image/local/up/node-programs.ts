@@ -9,11 +9,9 @@ import { version } from '../../base/checkout.ts';
 import { extractAddonImages } from '../../builder/containers/addon-images.ts';
 import { addonPrograms } from '../../builder/containers/addon-programs.ts';
 import { buildNative, type NativePrograms } from '../../builder/native/build.ts';
-import { type Apt, openApt, updateLists } from '../../builder/packages/apt.ts';
 import { extractDeb } from '../../builder/packages/archives/deb.ts';
-import { fetchPackages, packageFile } from '../../builder/packages/fetch.ts';
-import type { Package } from '../../builder/packages/package.ts';
-import { resolvePackages } from '../../builder/packages/resolve.ts';
+import { packageFile } from '../../builder/packages/fetch.ts';
+import { openLists, providePackages as provideFor } from '../../builder/packages/provide-packages.ts';
 import { placePublicAuthorities } from '../../builder/root/certificates.ts';
 import { addLibraries } from '../../builder/root/libraries.ts';
 import { placeNativePrograms } from '../../builder/root/native-programs.ts';
@@ -70,7 +68,11 @@ export async function provideNodePrograms(cache: Cache): Promise<NodePrograms> {
 /** Returns a directory with the unpacked images of the addons. It is made once for each version, too. */
 export function provideAddonImages(cache: Cache): Promise<string> {
   return cached(cache, 'addon-images', cacheKey({ version, addonPrograms }), async (output) =>
-    extractAddonImages({ cache, architecture: hostArchitecture }, await openLists(cache), output),
+    extractAddonImages(
+      { cache, architecture: hostArchitecture },
+      await openLists(cache, hostArchitecture),
+      output,
+    ),
   );
 }
 
@@ -90,22 +92,8 @@ export function linkTree(target: string, source: string): Promise<void> {
 }
 
 /** Fetches these packages for this machine's architecture, with their dependencies. */
-export async function providePackages(
-  cache: Cache,
-  names: readonly string[],
-  components?: readonly string[],
-): Promise<Package[]> {
-  const apt = await openLists(cache, components);
-  const packages = await resolvePackages(apt, cache, names);
-  await fetchPackages(cache, packages, { offline: false, apt: async () => apt });
-  return [...packages];
-}
-
-async function openLists(cache: Cache, components?: readonly string[]): Promise<Apt> {
-  const apt = await openApt(cache, hostArchitecture.debian, components);
-  // Without a network, use the lists of an earlier start.
-  await updateLists(apt, false).catch((error) => updateLists(apt, true).catch(() => Promise.reject(error)));
-  return apt;
+export function providePackages(cache: Cache, names: readonly string[], components?: readonly string[]) {
+  return provideFor(cache, hostArchitecture, names, components);
 }
 
 async function unpack(cache: Cache, output: string): Promise<void> {

@@ -1,15 +1,18 @@
-/** Finds or adds the recipe's image for each service of a Compose project. */
+/** Finds or adds the image for each service of a Compose project, in a recipe or in a fleet. */
 import { existsSync } from 'node:fs';
 import path from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import type { ParsedManifest } from '../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import { objectName, shortHash } from '../../../../runtime/kubernetes/api/compose-names.ts';
 import {
   completeName,
   isReference,
   nameWithDigest,
+  parseReference,
 } from '../../../../runtime/kubernetes/node/registries/reference.ts';
-import { type Architecture, architectureOf } from '../../../base/architecture.ts';
+import { type Architecture, type ArchitectureName, architectureOf } from '../../../base/architecture.ts';
 import { BuildError } from '../../../base/build-error.ts';
-import { inspectImage, inspectLayout } from '../../containers/inspect-image.ts';
+import { type InspectedImage, inspectImage, inspectLayout } from '../../containers/inspect-image.ts';
 import { withoutOwnFiles } from '../../containers/node/project-files.ts';
 import { openLayout } from '../../containers/oci-layout.ts';
 import {
@@ -41,22 +44,53 @@ interface Entry {
   readonly key?: string | undefined;
   /** The inputs that the engine has got. */
   built?: BuildSource;
+  /** The name of an equal image, which the engine has built instead. */
+  builtAs?: string;
   /** The image before its build. */
   unbuilt?: RecipeImage;
 }
 
+/** The fields of a recipe, or of a fleet's `application.yaml`, that decide about images. */
+interface ImageFields extends Pick<LocatedRecipe, 'placeOf'> {
+  readonly recipe: {
+    readonly images: readonly RecipeImage[];
+    readonly architecture: readonly ArchitectureName[];
+    readonly ship: readonly string[];
+  };
+  readonly written: { readonly pullImages?: unknown };
+}
+
+/** A fleet makes its images itself, because its sites and its checkouts share them. */
+export interface ImageInspector {
+  /** Whether the image exists already, so that it is not pulled. */
+  readonly has: (name: string) => boolean;
+  /** Returns null if the sites pull the image. */
+  readonly inspect: (
+    name: string,
+    image: RecipeImage | undefined,
+    place: string,
+  ) => Promise<InspectedImage | null>;
+}
+
 export class RecipeImages implements ImageSupply {
   readonly toolsImage = localReference(tools.name);
-  readonly buildsImages = true;
-  /** The manifests of an image should stay below 1 MB (docs/manifests.md). */
-  readonly inlineBytes = 512 * 1024;
+  readonly inlineBytes: number;
   /** The recipe's own images come first. */
   readonly entries: Entry[];
-  readonly #located: LocatedRecipe;
+  readonly #located: ImageFields;
+  readonly #inspector: ImageInspector | undefined;
   readonly #architecture: Architecture | null;
   readonly #context: ApplicationContext;
 
-  constructor(located: LocatedRecipe, architecture: Architecture | null, context: ApplicationContext) {
+  constructor(
+    located: ImageFields,
+    architecture: Architecture | null,
+    context: ApplicationContext,
+    ofFleet?: { readonly inspector: ImageInspector; readonly inlineBytes: number },
+  ) {
+    // The manifests of an image should stay below 1 MB (docs/manifests.md).
+    this.inlineBytes = ofFleet?.inlineBytes ?? 512 * 1024;
+    this.#inspector = ofFleet?.inspector;
     this.entries = located.recipe.images.map((image, index) => ({
       image,
       place: located.placeOf('images', index),
@@ -87,7 +121,16 @@ export class RecipeImages implements ImageSupply {
       // The start script is the image's entrypoint, which a `command` would otherwise not replace.
       if (service.command?.length) service = { entrypoint: [], ...service };
     }
-    if (entry === null) return { ...service, image: reference };
+    const { tag, digest: required } = parseReference(name);
+    if (required !== null && entry?.image.pull !== undefined) {
+      if ((entry.image.digest ?? required) !== required)
+        conversion.refuse([...at, 'image'], `${reference} has another digest elsewhere. Name the same one.`);
+      entry.image = { ...entry.image, digest: required };
+    }
+    const image =
+      entry === null && tag !== null && required !== null ? `${reference}@${required}` : reference;
+    if (this.#inspector) return { ...(await this.#inFleet(conversion, key, entry, service)), image };
+    if (entry === null) return { ...service, image };
     const { pull } = entry.image;
     if (pull === undefined)
       return { ...(await this.#withOwnImage(conversion, entry, service)), image: reference };
@@ -100,6 +143,26 @@ export class RecipeImages implements ImageSupply {
     const inspected = await inspectImage({ name: pull, digest, architecture, cache: this.#context.cache });
     const pinned = reference.includes('@') ? nameWithDigest(reference, digest) : `${reference}@${digest}`;
     return { ...(await withImageSettings(service, inspected)), image: pinned };
+  }
+
+  async #inFleet(conversion: Conversion, key: string, entry: Entry | null, service: ComposeService) {
+    const { build, from, pull, archive } = entry?.image ?? {};
+    if (entry !== null && (build ?? from ?? pull ?? archive) === undefined) return service;
+    const built = build && { build: await this.#build(conversion, entry!, []) };
+    conversion.requireNoRefusal();
+    const name = service.image ?? localReference(objectName(key));
+    const inspected = await this.#inspector!.inspect(
+      name,
+      entry ? { ...entry.image, ...built } : undefined,
+      entry?.place ?? '',
+    );
+    if (inspected !== null) return await withImageSettings(service, inspected);
+    if (!/[:@][^/]+$/.test(name) || name.endsWith(':latest'))
+      conversion.warn(
+        ['services', key, 'image'],
+        'each site gets what this tag means at its pull, and cannot go back. Name a version or a digest.',
+      );
+    return service;
   }
 
   /** Builds the image now, because its volumes, user and health check decide the service's objects. */
@@ -148,6 +211,16 @@ export class RecipeImages implements ImageSupply {
     entry.built = { ...image.build!, ...inputs, privateFiles: secretFiles(conversion) };
     entry.unbuilt = image;
     const build = entry.built;
+    if (this.#inspector) return build;
+    const twin = this.entries.find(
+      (one) =>
+        one.image.archive !== undefined && one.builtAs === undefined && isDeepStrictEqual(one.built, build),
+    )?.image;
+    if (twin !== undefined) {
+      entry.builtAs = twin.name;
+      entry.image = { ...image, archive: twin.archive!, digest: twin.digest!, build: twin.build! };
+      return build;
+    }
     const targets = { made: this.#architecture, project };
     entry.image = await atPlace(place, this.#context, (context) =>
       provideBuilt(image, build, targets, context),
@@ -167,9 +240,10 @@ export class RecipeImages implements ImageSupply {
       const base =
         other !== undefined && project.services[other]?.build ? this.#entryFor(conversion, other) : null;
       if (other === undefined) contexts[name] = source;
-      else if (base?.image.build && !waiting.includes(base))
-        contexts[name] = { name: base.image.name, build: await this.#build(conversion, base, waiting) };
-      else
+      else if (base?.image.build && !waiting.includes(base)) {
+        const built = await this.#build(conversion, base, waiting);
+        contexts[name] = { name: base.builtAs ?? base.image.name, build: built };
+      } else
         conversion.refuse(
           at,
           `it builds on ${other}, which needs an active service with a Dockerfile that does not build on ${key}.`,
@@ -204,8 +278,11 @@ export class RecipeImages implements ImageSupply {
     return this.#add({ ...tools, name, [isFolder ? 'folders' : 'files']: content }, place).image.reference;
   }
 
-  addTools(place: string): void {
-    this.#add(tools, place);
+  /** Adds BusyBox if the objects need it, and no entry stands in for it. */
+  addTools(manifests: readonly ParsedManifest[], place: string): void {
+    if (this.entries.some(({ image }) => image.reference === this.toolsImage)) return;
+    if (manifests.some(({ object }) => JSON.stringify(object).includes(this.toolsImage)))
+      this.#add(tools, place);
   }
 
   /** Returns null if the sites pull the image. */
@@ -231,6 +308,7 @@ export class RecipeImages implements ImageSupply {
       );
     }
     if (this.#located.written.pullImages === false || reference.startsWith('trivet.local/')) return null;
+    if (this.#inspector?.has(services[key]!.image!)) return null;
     return this.#add({ pull: reference }, conversion.loaded.placeOf(['services', key, 'image']));
   }
 

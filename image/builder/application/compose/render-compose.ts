@@ -21,7 +21,6 @@ import { SiteVariables } from './site-variables.ts';
 /** A message names at most this many files. */
 const maxNamed = 8;
 
-/** A recipe can make images, and a fleet can only name them. */
 export interface ImageSupply {
   /** Returns the service with `image` set to what its pods run, and with what that image adds. */
   readonly ofService: (
@@ -29,12 +28,10 @@ export interface ImageSupply {
     key: string,
     service: ComposeService,
   ) => Promise<ComposeService>;
-  /** Whether the key `build` of a service has an effect. */
-  readonly buildsImages: boolean;
   /** An image with a static BusyBox. */
   readonly toolsImage: string;
-  /** Returns an image that has a file or folder. Null if there can be none. */
-  readonly ofContent: (at: string, localPath: string, isFolder: boolean) => string | null;
+  /** Returns an image that has a file or folder. */
+  readonly ofContent: (at: string, localPath: string, isFolder: boolean) => string;
   /** Files of up to this size together travel in the manifests. */
   readonly inlineBytes: number;
 }
@@ -94,7 +91,7 @@ export async function renderCompose(
     if (fault !== null) conversion.refuse(at, `${fault}.`);
   };
   for (const [key, { build }] of services)
-    if (build && images.buildsImages)
+    if (build)
       for (const folder of [
         build.context,
         ...Object.values(build.additional_contexts ?? {}).filter(path.isAbsolute),
@@ -196,16 +193,11 @@ function readContents(
     leftBytes -= (files ?? []).reduce((sum, { bytes }) => sum + bytes.length, 0);
     if (files !== null) return { files };
     const [inner] = hidden;
-    const image =
-      inner === undefined
-        ? images.ofContent(loaded.placeOf(at), localPath, kindOf(localPath) !== 'file')
-        : null;
-    if (image !== null) return { image };
+    if (inner === undefined)
+      return { image: images.ofContent(loaded.placeOf(at), localPath, kindOf(localPath) !== 'file') };
     conversion.refuse(
       at,
-      inner === undefined
-        ? `the shipped files are too many, have links, or have more than ${images.inlineBytes / 1024} KiB together. Put them into an image.`
-        : `the folder is large or has links, so it is shipped whole, but ${inner} must stay out. Mount only the folders that the service needs.`,
+      `the folder is large or has links, so it is shipped whole, but ${inner} must stay out. Mount only the folders that the service needs.`,
     );
     return { files: [] };
   };

@@ -52,8 +52,7 @@ export async function withCompose(
     ship: recipe.ship,
     warn,
   });
-  if (manifests.some(({ object }) => JSON.stringify(object).includes(images.toolsImage)))
-    images.addTools(place);
+  images.addTools(manifests, place);
   const { compose: _, ...written } = located.written;
   const named = objectAt(expandNames(written.addons ?? {}));
   const needed = Object.entries(neededAddons(manifests)).map(([name, settings]) => [

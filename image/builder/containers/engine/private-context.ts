@@ -47,13 +47,16 @@ export function surveyContext(build: BuildSource, project: Project): PrivateCont
   };
 }
 
+/** Returns the patterns that every engine leaves out. Engines choose differently among several ignore files. */
+export function ignoredIn(build: BuildSource): readonly string[] {
+  const files = ignoreFilesOf(build.context, findDockerfile(build)).filter((file) => existsSync(file));
+  return files.length === 1 && files[0]!.endsWith('.dockerignore') ? readIgnoreFile(files[0]!) : [];
+}
+
 function surveyOne(build: BuildSource, project: Project) {
   const { context, privateFiles = [] } = build;
   const dockerfile = findDockerfile(build);
-  // Engines choose differently among several ignore files, so then the whole context is surveyed.
-  const ignoreFiles = ignoreFilesOf(context, dockerfile).filter((file) => existsSync(file));
-  const isPlain = ignoreFiles.length === 1 && ignoreFiles[0]!.endsWith('.dockerignore');
-  const survey = surveyFolder(context, filterOf(isPlain ? readIgnoreFile(ignoreFiles[0]!) : []).visits);
+  const survey = surveyFolder(context, filterOf(ignoredIn(build)).visits);
   const steps = build.dockerfileInline ?? readFileSync(dockerfile!, 'utf8');
   const copies =
     steps

@@ -1,6 +1,6 @@
 /** `trivet fleet image add`: uploads the parts that the bucket lacks, and then lists the image. */
 import { createHash, createHmac } from 'node:crypto';
-import { type Content, piecesOf } from '../../../../runtime/base/image-archive/content.ts';
+import { type Content, contentOfBytes, piecesOf } from '../../../../runtime/base/image-archive/content.ts';
 import type { Bucket } from '../../../../runtime/components/bucket/bucket.ts';
 import { DownloadError } from '../../../../runtime/components/downloads/download-error.ts';
 import {
@@ -23,18 +23,21 @@ import { bucketsOf, findPart, forEachAtOnce } from './bucket-parts.ts';
 import { type ListedImage, readImageList, writeImageList } from './image-list.ts';
 import { readSource, type SourceImage, type SourceOptions } from './read-source.ts';
 
-interface AddOptions extends SourceOptions {
+export interface UploadOptions {
   /** Also upload the parts that the bucket has. */
   readonly force: boolean;
   readonly onProgress: (uploadedBytes: number) => void;
 }
 
-interface Upload extends AddOptions {
-  readonly bucket: Bucket;
-  uploadedBytes: number;
+/** An image with the keys of its blobs, ready for an upload. */
+export interface PreparedImage {
+  readonly listed: ListedImage;
+  readonly variants: ImageIndex;
+  /** The index comes last, so that it exists only for a complete image. */
+  readonly blobs: readonly { readonly stored: StoredBlob; readonly content: Content }[];
 }
 
-export async function addImages(access: FleetAccess, source: string, options: AddOptions) {
+export async function addImages(access: FleetAccess, source: string, options: SourceOptions & UploadOptions) {
   const { directory, bucket } = access;
   requireRight(access, 'publish');
   await using stack = new AsyncDisposableStack();
@@ -44,19 +47,17 @@ export async function addImages(access: FleetAccess, source: string, options: Ad
   for (const { name, variants, contentOf } of images)
     for (const blob of distinct(variants.flatMap(({ blobs }) => blobs)))
       await requireNoSecretsInPart(all, await contentOf(blob), { name, cache });
-  const upload = { ...options, bucket, uploadedBytes: 0 };
   const added: ListedImage[] = [];
+  let uploadedBytes = 0;
   for (const image of images) {
-    const listed = await uploadImage(upload, image).catch((error: unknown) => {
-      if (!(error instanceof DownloadError)) throw error;
-      const folder = bucket.isS3 ? '' : ` The server needs the folder ${imagesFolder}.`;
-      throw new BuildError('publish', `${error.message}${folder} Repeat the command to resume the upload.`);
-    });
+    const prepared = await prepareImage(image);
+    const onProgress = (bytes: number) => options.onProgress(uploadedBytes + bytes);
+    uploadedBytes += await uploadImages(bucket, [prepared], { ...options, onProgress });
     using _locked = await lockFleet(directory);
-    writeImageList(directory, [...othersThan(directory, image), listed]);
-    added.push(listed);
+    writeImageList(directory, [...othersThan(directory, image), prepared.listed]);
+    added.push(prepared.listed);
   }
-  return { added, uploadedBytes: upload.uploadedBytes };
+  return { added, uploadedBytes };
 }
 
 /** Refuses to give a listed name other content. */
@@ -70,42 +71,58 @@ function othersThan(directory: string, { name, digest }: SourceImage): readonly 
   return list.filter((one) => one.name !== name);
 }
 
-/** The index is uploaded last, so that it exists only for a complete image. */
-async function uploadImage(
-  upload: Upload,
-  { name, digest, variants, contentOf }: SourceImage,
-): Promise<ListedImage> {
-  const stored = new Map<string, StoredBlob>();
-  for (const blob of distinct(variants.flatMap(({ blobs }) => blobs)))
-    stored.set(blob.digest, await uploadBlob(upload, blob, await contentOf(blob)));
+export async function prepareImage({
+  name,
+  digest,
+  variants,
+  contentOf,
+}: SourceImage): Promise<PreparedImage> {
+  const withKey = async (blob: Blob, content: Content) => ({
+    content,
+    stored: { ...blob, key: await keyOf(blob, content) },
+  });
+  const blobs = new Map<string, PreparedImage['blobs'][number]>();
+  for (const blob of distinct(variants.flatMap((one) => one.blobs)))
+    blobs.set(blob.digest, await withKey(blob, await contentOf(blob)));
   const index: ImageIndex = variants.map((one) => ({
     ...one,
-    blobs: one.blobs.map((blob) => stored.get(blob.digest)!),
+    blobs: one.blobs.map((blob) => blobs.get(blob.digest)!.stored),
   }));
   const bytes = Buffer.from(JSON.stringify(index));
-  const read = (offset: number, length: number) => bytes.subarray(offset, offset + length);
-  return {
+  const last = await withKey(blobOf(bytes), contentOfBytes(bytes));
+  const listed = {
     name,
     digest,
-    index: await uploadBlob(upload, blobOf(bytes), { size: bytes.length, read }),
+    index: last.stored,
     manifests: [...new Set(variants.flatMap(({ manifests }) => manifests))],
     platforms: variants.map(({ platform }) => platform),
-    sizeBytes: totalBytes([...stored.values()]),
+    sizeBytes: totalBytes([...blobs.values()].map(({ stored }) => stored)),
   };
+  return { listed, variants: index, blobs: [...blobs.values(), last] };
 }
 
-async function uploadBlob(upload: Upload, blob: Blob, content: Content): Promise<StoredBlob> {
-  const stored = { ...blob, key: await keyOf(blob, content) };
-  for (const bucket of bucketsOf(upload.bucket))
-    await forEachAtOnce(partsOf(stored), async (part) => {
-      const path = pathOfPart(stored, part);
-      if (!upload.force && (await findPart(bucket, path)) !== null) return;
-      const file = sealPart(stored, part, content.read(part * partBytes, partBytes));
-      await bucket.put(path, file);
-      upload.uploadedBytes += file.length;
-      upload.onProgress(upload.uploadedBytes);
-    });
-  return stored;
+/** Returns the number of uploaded bytes. */
+export async function uploadImages(
+  bucket: Bucket,
+  images: readonly PreparedImage[],
+  { force, onProgress }: UploadOptions,
+): Promise<number> {
+  let uploadedBytes = 0;
+  for (const { stored, content } of images.flatMap(({ blobs }) => blobs))
+    for (const target of bucketsOf(bucket))
+      await forEachAtOnce(partsOf(stored), async (part) => {
+        const path = pathOfPart(stored, part);
+        if (!force && (await findPart(target, path)) !== null) return;
+        const file = sealPart(stored, part, content.read(part * partBytes, partBytes));
+        await target.put(path, file);
+        uploadedBytes += file.length;
+        onProgress(uploadedBytes);
+      }).catch((error: unknown) => {
+        if (!(error instanceof DownloadError)) throw error;
+        const folder = bucket.isS3 ? '' : ` The server needs the folder ${imagesFolder}.`;
+        throw new BuildError('publish', `${error.message}${folder} Repeat the command to resume the upload.`);
+      });
+  return uploadedBytes;
 }
 
 /** The key comes from the content, so all colleagues get the same one. The digest does not reveal it. */

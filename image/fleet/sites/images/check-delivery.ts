@@ -7,6 +7,7 @@ import type { FleetAccess } from '../order-files.ts';
 import type { Comparison } from '../publish/compare-site.ts';
 import { bucketsOf, findPart, forEachAtOnce } from './bucket-parts.ts';
 import { readImageList } from './image-list.ts';
+import { readMadeImages } from './published-images.ts';
 
 /** Returns '' if all is well. */
 export async function explainUndeliverable(
@@ -32,10 +33,11 @@ export async function explainUndeliverable(
   return [...lines].join('\n');
 }
 
-/** Returns a line for each listed image that is incomplete in the bucket to which the sites move. */
-export async function findUnmovedImages({ directory, bucket }: FleetAccess): Promise<readonly string[]> {
+/** Returns a line for each image that is incomplete in the bucket to which the sites move. */
+export async function findUnmovedImages(access: FleetAccess): Promise<readonly string[]> {
+  const { directory, bucket } = access;
   const lines: string[] = [];
-  for (const image of readImageList(directory))
+  for (const image of [...readImageList(directory), ...(await readMadeImages(access))])
     await requireBlobs(bucketsOf(bucket).at(-1)!, image).catch((error: unknown) =>
       lines.push(`  ${image.name}: ${messageOf(error)}`),
     );

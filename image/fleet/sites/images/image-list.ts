@@ -19,6 +19,7 @@ const listedSchema = fleetImageSchema.extend({
   sizeBytes: z.int(),
 });
 export type ListedImage = z.infer<typeof listedSchema>;
+export type NamedImage = FleetImage & Pick<ListedImage, 'manifests'>;
 
 /** More are refused, because a site stores the list in an annotation. */
 const maxImagesOfSite = 100;
@@ -39,26 +40,29 @@ export function writeImageList(directory: string, list: readonly ListedImage[]):
   writeFileDurably(fileIn(directory), `${JSON.stringify(sorted, null, 2)}\n`, 0o644);
 }
 
-/** Returns a function that gives the field `images` of a configuration with these objects. */
-export function openImageChoice(
-  directory: string,
-): (objects: readonly object[]) => { images?: FleetImage[] } {
-  const byReference = new Map<string, FleetImage>();
-  for (const { name, digest, index, manifests } of readImageList(directory)) {
-    const image = { name, digest, index };
-    for (const reference of [name, ...manifests.map((one) => nameWithDigest(name, one))])
-      byReference.set(reference, image);
-  }
-  return (objects) => {
-    const named = byReference.size === 0 ? [] : namedBy(objects);
-    const images = [...new Set(named.flatMap((one) => byReference.get(one) ?? []))];
-    if (images.length > maxImagesOfSite)
-      throw new BuildError(
-        'recipe',
-        `it names more than ${maxImagesOfSite} images of the bucket: take some from a registry.`,
-      );
-    return images.length > 0 ? { images } : {};
-  };
+/** Finds each image by the names with which pods can run it. */
+export function byReference(all: readonly NamedImage[]): ReadonlyMap<string, FleetImage> {
+  return new Map(
+    all.flatMap(({ name, digest, index, inputs, manifests }) => {
+      const image = { name, digest, index, ...(inputs && { inputs }) };
+      return [name, ...manifests.map((one) => nameWithDigest(name, one))].map((one) => [one, image] as const);
+    }),
+  );
+}
+
+/** Returns the field `images` of a configuration with these objects. */
+export function chooseImages(
+  known: ReadonlyMap<string, FleetImage>,
+  objects: readonly object[],
+): FleetImage[] {
+  const named = known.size === 0 ? [] : namedBy(objects);
+  const images = [...new Set(named.flatMap((one) => known.get(one) ?? []))];
+  if (images.length > maxImagesOfSite)
+    throw new BuildError(
+      'recipe',
+      `it names more than ${maxImagesOfSite} images of the bucket: take some from a registry.`,
+    );
+  return images;
 }
 
 /** Returns a clause for each image that `images.json` has lost, although the manifests need it. */

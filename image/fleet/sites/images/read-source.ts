@@ -19,7 +19,7 @@ import {
 import { canonicalName } from '../../../../runtime/components/images/store/record.ts';
 import { isReference, parseReference } from '../../../../runtime/kubernetes/node/registries/reference.ts';
 import { BuildError } from '../../../base/build-error.ts';
-import { openCache } from '../../../base/cache/cache.ts';
+import { type Cache, openCache } from '../../../base/cache/cache.ts';
 import { blobFile } from '../../../builder/registry/blob-store.ts';
 import { Repository } from '../../../builder/registry/repository.ts';
 
@@ -85,6 +85,17 @@ async function fromRegistry(name: string, options: SourceOptions): Promise<Sourc
         .then(documentOf),
     contentOf: (blob) => repository.fetchBlob(blob).then(() => cached(blob.digest)),
   };
+}
+
+/** Reads an image whose blobs for these platforms are in the cache. */
+export function readCached(
+  cache: Cache,
+  image: Pick<Source, 'name' | 'digest'>,
+  platforms: readonly string[],
+) {
+  const contentOf = async ({ digest }: Pick<Blob, 'digest'>) => contentOfFile(blobFile(cache, digest));
+  const readManifest = (digest: string) => contentOf({ digest }).then(documentOf);
+  return withVariants({ ...image, contentOf, readManifest }, { name: undefined, platforms });
 }
 
 /** Chooses the manifests as the nodes will. */

@@ -7,13 +7,19 @@ import { listAt, objectAt } from '../../../../runtime/kubernetes/api/objects/rea
 import { BuildError } from '../../../base/build-error.ts';
 import { chartsSchema, kustomizeSchema, sourceOf } from '../../../builder/recipe/charts-schema.ts';
 import { composeSchema } from '../../../builder/recipe/compose-schema.ts';
-import { shipSchema } from '../../../builder/recipe/images-schema.ts';
+import { imageSchema, shipSchema } from '../../../builder/recipe/images-schema.ts';
+import { relocate } from '../../../builder/recipe/relocate.ts';
+import { architectureSchema, versionSchema } from '../../../builder/recipe/schema.ts';
 import type { OpenDataKey } from '../sops/age-keys.ts';
 import { type FleetFile, readFleetFile, valuesIn } from './read-file.ts';
 import { isMap, mergeValues, type Scope, substitute, type Values } from './substitute.ts';
 
 const schema = z.strictObject({
+  version: versionSchema.optional(),
+  architecture: architectureSchema.optional(),
   compose: composeSchema,
+  images: z.array(imageSchema).default([]),
+  pullImages: z.boolean().optional(),
   charts: chartsSchema,
   kustomize: kustomizeSchema,
   secrets: recipeSecretsSchema.default([]),
@@ -60,12 +66,20 @@ export function applicationFor({ file, fields }: Application, scope: Scope) {
     );
   }
   const absolute = (name: string): string => path.resolve(path.dirname(file.name), name);
+  const { version, architecture, pullImages, ship } = data;
+  const { images } = relocate({ images: data.images }, absolute('.'), null) as typeof data;
+  const origin = { file: path.resolve(file.name), ship };
   return {
+    version,
+    architecture,
+    pullImages,
+    file: origin.file,
+    images: images.map((image, index) => ({ ...origin, image, place: `${file.name}: images[${index}]` })),
     compose: data.compose && {
+      ...origin,
       place: `${file.name}: compose`,
       directory: absolute('.'),
       compose: data.compose,
-      ship: data.ship,
     },
     charts: data.charts.map((chart, index) => ({
       place: `${file.name}: charts[${index}]`,

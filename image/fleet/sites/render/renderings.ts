@@ -15,7 +15,6 @@ import type {
 } from '../../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import { objectAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { BuildError } from '../../../base/build-error.ts';
-import { openCache } from '../../../base/cache/cache.ts';
 import { isDefinition, kindsWith } from '../../../builder/application/api-kinds.ts';
 import { type ApplicationContext, atPlace } from '../../../builder/application/context.ts';
 import { inNamespace } from '../../../builder/application/render/chart-objects.ts';
@@ -24,10 +23,14 @@ import { findNeighbours } from '../../../builder/application/render/lookup-copie
 import type { Release, RenderedChart } from '../../../builder/application/render/render-chart.ts';
 import { outputReader } from '../../../builder/application/render/run-renderer.ts';
 import { operatorKind } from '../sops/decrypt-sops.ts';
-import type { FleetCompose, renderForFleet } from './fleet-compose.ts';
+import type { Composed, FleetCompose, renderForFleet } from './fleet-compose.ts';
+import type { SiteImages } from './site-images.ts';
 
 type Rendering = readonly ParsedManifest[];
-export type RenderContext = Pick<ApplicationContext, 'warn' | 'fault' | 'environment' | 'directory'>;
+export type RenderContext = Pick<
+  ApplicationContext,
+  'warn' | 'fault' | 'environment' | 'directory' | 'onStep'
+>;
 
 /** Further renderings are only in the spool. */
 const maxInMemory = 16;
@@ -42,11 +45,11 @@ export class Renderings implements Disposable {
   readonly #recent = new Map<string, Rendering>();
   readonly #fetched = new Set<string>();
   readonly #lookedUp = new Map<string, readonly string[]>();
+  readonly #wanted = new Map<string, Composed['wanted']>();
   #kustomize: Kustomize | undefined;
 
-  constructor(context: RenderContext) {
-    const usual = { offline: false, lock: null, certificates: [], registries: [] };
-    this.#context = { ...context, ...usual, cache: openCache(context.environment) };
+  constructor(context: ApplicationContext) {
+    this.#context = context;
   }
 
   /** @param own the site's objects that come from no chart */
@@ -93,10 +96,23 @@ export class Renderings implements Disposable {
     return { manifests, lookedUp: this.#lookedUp.get(key) ?? [] };
   }
 
-  ofCompose(named: FleetCompose, site: Parameters<typeof renderForFleet>[1]): Promise<Rendering> {
-    return this.#once(keyOf([named, site]), async () =>
-      (await import('./fleet-compose.ts')).renderForFleet(named, site, this.#context),
-    );
+  async ofCompose(
+    named: FleetCompose,
+    target: Parameters<typeof renderForFleet>[1],
+    images: SiteImages,
+  ): Promise<Composed> {
+    const key = keyOf([named, target]);
+    const manifests = await this.#once(key, async () => {
+      const composed = await (await import('./fleet-compose.ts')).renderForFleet(
+        named,
+        target,
+        images,
+        this.#context,
+      );
+      this.#wanted.set(key, composed.wanted);
+      return composed.manifests;
+    });
+    return { manifests, wanted: this.#wanted.get(key)! };
   }
 
   ofKustomization(folder: string, place: string): Promise<Rendering> {

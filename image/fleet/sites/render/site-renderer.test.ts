@@ -151,7 +151,9 @@ t.test('a Compose file gets each site’s values, addons and patches', async (t)
   write({
     'fleet/compose/compose.yaml': `services:
       till: { image: till:1, ports: ["81:80"], environment: { SIGN: $SIGN }, volumes: [/data] }`,
-    'fleet/all/application.yaml': `compose: { files: ../compose, variables: { SIGN: ${use('values.sign')} } }`,
+    'fleet/all/application.yaml': `architecture: x86_64
+pullImages: false
+compose: { files: ../compose, variables: { SIGN: ${use('values.sign')} } }`,
     'fleet/sites/oslo/settings.yaml': 'addons: { storage: {}, load-balancer: {} }',
     'fleet/sites/rome/more.yaml': patchOf('{ replicas: 0 }').replace(/namespace: \w+/, 'namespace: default'),
   });

@@ -16,20 +16,21 @@ import { YamlFaultsError } from '../../../../runtime/config/yaml-faults.ts';
 import { booleanAt, stringAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { Semaphore } from '../../../../runtime/kubernetes/node/pods/semaphore.ts';
 import { BuildError } from '../../../base/build-error.ts';
+import { openCache } from '../../../base/cache/cache.ts';
 import { siteOf } from '../../../builder/application/compose/needed-addons.ts';
 import type { Site } from '../../../builder/application/consistency/application.ts';
 import { checkApplication } from '../../../builder/application/consistency/check-application.ts';
 import type { DryApi } from '../../../builder/application/dry-api.ts';
-import { type Pins, pinImages } from '../../../builder/application/pin-images.ts';
 import { withRecipeSecrets } from '../../../builder/application/recipe-secrets.ts';
 import { missingNamespaces } from '../../../builder/application/render/chart-objects.ts';
+import { withVersion } from '../../../builder/application/with-version.ts';
 import { type OwnerSecrets, readOwnerSecrets } from '../../../builder/secrets/owner-secrets.ts';
 import {
   requireNoSecretsInObjects,
   requireNoSecretsInValue,
 } from '../../../builder/secrets/require-no-secrets.ts';
 import type { Fleet, SiteEntry } from '../fleet-directory.ts';
-import { openImageChoice, readImageList } from '../images/image-list.ts';
+import type { ImageOptions } from '../images/fleet-images.ts';
 import { type Content, foldersOf, mergeSettings, planConfiguration } from '../plan-configuration.ts';
 import { type Folder, readFolders } from '../read-folders.ts';
 import { choiceOf } from './annotations.ts';
@@ -37,12 +38,13 @@ import { networkSecretOf } from './network-secret.ts';
 import { layerObjects, withoutAnnotation } from './patch-objects.ts';
 import { applicationFor } from './read-application.ts';
 import { type RenderContext, Renderings } from './renderings.ts';
+import { type ImageWishes, requireArchitectures, SiteImages } from './site-images.ts';
 import { hasPlaceholders, mergeValues, nestValues, type Scope, substitute } from './substitute.ts';
 
 /** @param sites only their folders are read. @throws BuildError, YamlFaultsError */
 export async function openRenderer(
   fleet: Fleet,
-  context: RenderContext,
+  context: RenderContext & ImageOptions,
   sites = fleet.sites,
 ): Promise<SiteRenderer> {
   const told = new Set<string>();
@@ -61,13 +63,12 @@ export async function openRenderer(
 }
 
 export class SiteRenderer implements Disposable {
+  readonly images: SiteImages;
   readonly #fleet: Fleet;
   readonly #folders: ReadonlyMap<string, Folder>;
   readonly #context: RenderContext;
   readonly #renderings: Renderings;
   readonly #secrets: OwnerSecrets;
-  readonly #imagesFor: ReturnType<typeof openImageChoice>;
-  readonly #pins: Pins;
   /** The served version of Kubernetes is global, so sites take turns. */
   readonly #turns = new Semaphore(1);
   /** By the version of Kubernetes. */
@@ -76,14 +77,15 @@ export class SiteRenderer implements Disposable {
   readonly #checked = new Set<string>();
   readonly #searched = new WeakSet<Manifest>();
 
-  constructor(fleet: Fleet, folders: ReadonlyMap<string, Folder>, context: RenderContext) {
+  constructor(fleet: Fleet, folders: ReadonlyMap<string, Folder>, context: RenderContext & ImageOptions) {
     this.#fleet = fleet;
     this.#folders = folders;
     this.#context = context;
     this.#secrets = readOwnerSecrets(context);
-    this.#imagesFor = openImageChoice(context.directory);
-    this.#pins = new Map(readImageList(context.directory).map(({ name, digest }) => [name, { digest }]));
-    this.#renderings = new Renderings(context);
+    const usual = { offline: false, lock: null, certificates: [], registries: [] };
+    const complete = { ...context, ...usual, cache: openCache(context.environment) };
+    this.images = new SiteImages(complete, this.#secrets);
+    this.#renderings = new Renderings(complete);
   }
 
   /** Gives the same result each time. Rejects with a `BuildError` that names the site. */
@@ -111,16 +113,20 @@ export class SiteRenderer implements Disposable {
     const settings = mergeSettings(folders.map(({ settingsFor }) => settingsFor(scope)));
     const applications = folders.map(({ application }) => application && applicationFor(application, scope));
     const compose = applications.findLast((one) => one?.compose)?.compose;
-    const composed = compose ? await this.#renderings.ofCompose(compose, composeSiteOf(settings)) : [];
+    const wishes = wishesOf(applications);
+    const { manifests: composed = [], wanted = [] } = compose
+      ? await this.#renderings.ofCompose(compose, { site: composeSiteOf(settings), wishes }, this.images)
+      : {};
     const written = await this.#objectsOf(folders, { applications, composed }, scope);
+    const version = applications.findLast((one) => one?.version)?.version;
     const merged = mergeManifests(
-      applyDefaults(written, { warn: this.#context.warn, fault: refuse }),
+      applyDefaults(withVersion(written, version), { warn: this.#context.warn, fault: refuse }),
       () => {},
     );
-    const objects = pinImages(merged, this.#pins).manifests;
+    const { manifests: objects, images } = await this.images.pin(merged, wishes, wanted);
     const content = planConfiguration(site, settings, objects, this.#fleet.readers);
     await this.#check(objects, site, settings);
-    return { ...content, ...this.#imagesFor(objects.map(({ object }) => object)) };
+    return { ...content, ...(images.length > 0 && { images }) };
   }
 
   async #objectsOf(
@@ -222,6 +228,22 @@ function secretOfValues(
   const stringData = Object.fromEntries(listed.map(({ name, text }) => [name, text]));
   const object = { apiVersion: 'v1', kind: 'Secret', metadata: ownValuesSecret, stringData };
   return listed.slice(0, 1).map(({ place }) => ({ object, placeOf: () => place }));
+}
+
+/** Later folders override the fields, and the images with the same `reference`. */
+function wishesOf(applications: Listed['applications']): ImageWishes {
+  const all = applications.filter((one) => one !== null);
+  const architectures = all.findLast((one) => one.architecture)?.architecture?.toSorted();
+  const images = new Map(all.flatMap((one) => one.images).map((one) => [one.image.reference, one]));
+  return {
+    architectures,
+    pullImages: all.findLast((one) => one.pullImages !== undefined)?.pullImages,
+    listed: [...images.values()].map((one) => ({
+      ...one,
+      architectures: requireArchitectures(architectures, one.place),
+    })),
+    file: all.at(-1)?.file ?? '',
+  };
 }
 
 function composeSiteOf(settings: Content['settings']) {

@@ -25,6 +25,8 @@ export const fleetImageSchema = z.object({
   name: z.string().refine(isReference),
   digest: digestSchema,
   index: storedBlobSchema.extend({ size: z.int().min(1).max(maxDocumentBytes) }),
+  /** A hash of what `trivet fleet apply` has made it from. Only that command reads it. */
+  inputs: z.string().max(64).optional(),
 });
 export type FleetImage = z.infer<typeof fleetImageSchema>;
 
