@@ -10,6 +10,7 @@ import { readFleet } from '../fleet/sites/fleet-directory.ts';
 import { importSites } from '../fleet/sites/import-sites.ts';
 import { openAccess, readOrder, requireRight } from '../fleet/sites/order-files.ts';
 import { formatConfiguration } from '../fleet/sites/publish/format-configuration.ts';
+import { groupChanges } from '../fleet/sites/publish/group-changes.ts';
 import { nameSites } from '../fleet/sites/publish/guards.ts';
 import { type Published, publishConfiguration } from '../fleet/sites/publish-configuration.ts';
 import { readSites } from '../fleet/sites/read-sites.ts';
@@ -145,8 +146,8 @@ async function importTable(directory: string, input: Input, [file = '']: Words):
 }
 
 function listChanges(changed: Published['changed']): Words {
-  return [...Map.groupBy(changed, ({ changes }) => changes.join()).values()].flatMap((same) => [
-    nameSites(same.map(({ site }) => site)),
-    ...same[0]!.changes.map((change) => `  ${printable(change)}`),
+  return groupChanges(changed).flatMap(({ sites, changes }) => [
+    nameSites(sites),
+    ...changes.map((change) => `  ${printable(change)}`),
   ]);
 }

@@ -4,11 +4,12 @@ import { existsSync, readFileSync } from 'node:fs';
 import t, { type Test } from 'tap';
 import { stringAt } from '../../../../runtime/kubernetes/api/objects/read-path.ts';
 import { run } from '../../../base/process/run.ts';
-import { openImages } from '../../../builder/containers/testing/own-images.ts';
+import { elfFor, openImages } from '../../../builder/containers/testing/own-images.ts';
 import { addImage, tarOf, writeIndex } from '../../../builder/containers/testing/write-layout.ts';
 import { readFleet } from '../fleet-directory.ts';
 import { openAccess } from '../order-files.ts';
 import { objectsOf } from '../plan-configuration.ts';
+import { groupChanges } from '../publish/group-changes.ts';
 import type { PublishOptions } from '../publish-configuration.ts';
 import { openTeam } from '../testing/team.ts';
 import { addImages } from './add-images.ts';
@@ -33,7 +34,7 @@ esac`,
     const tar = tarOf([
       passwd,
       { name: 'lib/large', content: library },
-      { name: 'web', content: randomBytes(9) },
+      { name: 'web', content: Buffer.concat([elfFor('x86_64'), randomBytes(9)]) },
     ]);
     writeIndex(at('built'), [addImage(at('built'), [{ tar }], { config: { Cmd: ['/web'], User: 'shop' } })]);
     await run('tar', ['-C', at('built'), '-cf', at('built.tar'), '.']);
@@ -76,8 +77,20 @@ images: [{ pull: "${push('tools', ['bin/busybox'])}", reference: trivet.local/co
 }
 
 t.test('apply makes each image once for all sites, and again only if its files change', async (t) => {
-  const { apply, builds, parts, imageOf, workload, received, write, copy, push, server, warnings } =
-    await openShop(t, 3);
+  const {
+    apply,
+    application,
+    builds,
+    parts,
+    imageOf,
+    workload,
+    received,
+    write,
+    copy,
+    push,
+    server,
+    warnings,
+  } = await openShop(t, 3);
   t.equal((await apply({ isDryRun: true })).changed.length, 3);
   t.strictSame([builds(), server.files.size], [1, 0], 'a dry run uploads nothing');
 
@@ -85,7 +98,7 @@ t.test('apply makes each image once for all sites, and again only if its files c
   const first = await apply({ onStep: (text) => steps.push(text) });
   t.strictSame([builds(), steps.filter((one) => /^Pulling.*:17/.test(one)).length, warnings], [2, 1, []]);
   t.equal(server.requests.filter((line) => line.startsWith('PUT images/')).length, parts().length);
-  t.equal(new Set(first.changed.map(({ changes }) => changes.join())).size, 1, 'the sites are one group');
+  t.equal(groupChanges(first.changed).length, 1, 'sites with different values are one group');
   const [web, db] = [imageOf('web'), imageOf('db')];
   t.match(web, /^trivet\.local\/web:1-[0-9a-f]{12}$/);
   t.equal(imageOf('worker'), web.replace('web', 'worker'));
@@ -113,6 +126,14 @@ t.test('apply makes each image once for all sites, and again only if its files c
   t.strictSame([builds(), imageOf('web') === web, imageOf('db') === db], [3, false, true]);
   await apply({ updatesImages: true });
   t.strictSame([builds(), imageOf('db') === db], [4, false]);
+
+  write({ 'fleet/all/application.yaml': application.replace('SIGN: "', 'SIGN: "New ') });
+  t.strictSame(groupChanges((await apply()).changed), [
+    {
+      sites: ['shop-0', 'shop-1', 'shop-2'],
+      changes: ['~ Secret default/web-environment-*', '~ Deployment default/web'],
+    },
+  ]);
 
   for (const path of parts()) server.files.delete(path);
   t.ok((await apply()).uploadedBytes > library.length, 'lost images are made again');
