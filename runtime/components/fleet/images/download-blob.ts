@@ -22,7 +22,7 @@ import {
 const partsAtOnce = 4;
 
 export const damagedAdvice =
-  'Its copy in the bucket is damaged: repeat "trivet fleet image add" with --force.';
+  'Its copy in the bucket is damaged: repeat "trivet fleet image add", or "trivet fleet apply --update-images", with --force.';
 
 export async function readIndex(bucket: Bucket, { index }: FleetImage): Promise<ImageIndex> {
   const bytes = await buffer(downloadBlob(bucket, index, 0));
@@ -58,7 +58,9 @@ async function downloadPart(bucket: Bucket, blob: StoredBlob, part: number): Pro
       `The bucket refuses to read ${imagesFolder}/: give the site its new policy from "trivet fleet policies". If it has that, repeat "trivet fleet image add".`,
     );
   if (answer.status === 404)
-    throw new FleetError('The bucket lacks a part of it: repeat "trivet fleet image add".');
+    throw new FleetError(
+      'The bucket lacks a part of it: repeat "trivet fleet image add", or run "trivet fleet apply --update-images".',
+    );
   const plain = openPart(blob, part, contentOf(answer));
   if (plain === null) throw new FleetError(damagedAdvice);
   return plain;
