@@ -12,6 +12,8 @@ import t from 'tap';
 import { isInstalled } from '../../../image/base/process/is-installed.ts';
 import { openImages } from '../../../image/builder/containers/testing/own-images.ts';
 import { debianFiles } from '../../../image/builder/packages/testing/debian-programs.ts';
+import { addSites } from '../../../image/fleet/sites/add-sites.ts';
+import { readSites } from '../../../image/fleet/sites/read-sites.ts';
 import { deskIn } from '../../../image/fleet/sites/testing/desk.ts';
 import { startMinio, withMinio } from '../../../image/fleet/sites/testing/minio.ts';
 import { addresses } from '../../../image/local/up/cluster-plan.ts';
@@ -185,4 +187,15 @@ t.test('one Compose project works in a recipe and in a fleet', { skip, timeout }
     ),
   );
   t.match(await local.output('ps'), /^shop\/web +running .* web:2\.1$/m);
+
+  const rows = Array.from({ length: 199 }, (_, index) => `shop-${index},Sign ${index}`);
+  const { sites } = readSites(['site,value sign', ...rows].join('\n'), '');
+  await addSites(sites, { directory: at('fleet'), out: at('more') });
+  write({ 'web/main.sh': program('third') });
+  const start = performance.now();
+  const forAll = await trivet('fleet apply');
+  t.comment(`200 sites took ${Math.round(performance.now() - start)} ms:\n${forAll}`);
+  t.match(forAll, 'for 200 of 200 sites');
+  t.strictSame(forAll.match(/^(Building|Pulling) the image/gm), ['Building the image']);
+  t.equal(forAll.match(/^(oslo|shop-)/gm)?.length, 2, 'the new sites are one group');
 });

@@ -47,7 +47,7 @@ export function surveyContext(build: BuildSource, project: Project): PrivateCont
   };
 }
 
-/** Returns the patterns that every engine leaves out. Engines choose differently among several ignore files. */
+/** Returns the patterns that every engine leaves out. With several ignore files, engines differ. */
 export function ignoredIn(build: BuildSource): readonly string[] {
   const files = ignoreFilesOf(build.context, findDockerfile(build)).filter((file) => existsSync(file));
   return files.length === 1 && files[0]!.endsWith('.dockerignore') ? readIgnoreFile(files[0]!) : [];

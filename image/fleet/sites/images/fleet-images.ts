@@ -1,6 +1,6 @@
 /**
- * Provides the images of a fleet's applications: once for all sites, and not at all if the bucket has an image
- * from the same inputs. Nothing is uploaded before `upload`.
+ * Provides the images of a fleet's applications: once for all sites, and not at all if the bucket has an
+ * image from the same inputs. Nothing is uploaded before `upload`.
  */
 import path from 'node:path';
 import { contentOfFile } from '../../../../runtime/base/image-archive/content.ts';

@@ -5,7 +5,7 @@ interface Changed {
   readonly changes: readonly string[];
 }
 
-/** The names of a Compose project's Secrets and ConfigMaps end with a hash, which differs with a site's values. */
+/** A Compose project's Secrets and ConfigMaps have a hash in their names, which differs between sites. */
 const hashedName = /^([+-]) ((?:Secret|ConfigMap) \S+-)[0-9a-f]{8,10}$/;
 
 export function groupChanges(all: readonly Changed[]) {

@@ -1,5 +1,6 @@
 /** Reads a folder's `application.yaml`, which has the fields of a recipe that name what is rendered. */
 import path from 'node:path';
+import { parse } from 'yaml';
 import * as z from 'zod';
 import { readDocument } from '../../../../runtime/components/manifests/read/parse/read-document.ts';
 import { recipeSecretsSchema } from '../../../../runtime/config/secrets-schema.ts';
@@ -39,7 +40,7 @@ export interface Application {
 
 /** @throws BuildError, YamlFaultsError */
 export async function readApplication(file: FleetFile, openKey: OpenDataKey): Promise<Application> {
-  const fields = valuesIn(file);
+  const fields = withTypedVariables(valuesIn(file), file);
   const [charts, valuesFiles]: [unknown[], string[]] = [[], []];
   for (const chart of listAt(fields, 'charts')) {
     const layers: Values[] = [];
@@ -50,6 +51,19 @@ export async function readApplication(file: FleetFile, openKey: OpenDataKey): Pr
     charts.push(layers.length > 0 ? { ...objectAt(chart), values: mergeValues(layers) } : chart);
   }
   return { file, valuesFiles, fields: charts.length > 0 ? { ...fields, charts } : fields };
+}
+
+/** As in a recipe, the variable `2.10` does not become `2.1`. */
+function withTypedVariables(fields: Values, { documents }: FleetFile): Values {
+  const all = Object.entries(objectAt(fields, 'compose', 'variables'));
+  const numbers = all.filter(([, value]) => typeof value === 'number');
+  if (numbers.length === 0) return fields;
+  const texts = mergeValues(
+    documents.map(({ text }) => objectAt(parse(text, { schema: 'failsafe', logLevel: 'error' }))),
+  );
+  const typed = objectAt(texts, 'compose', 'variables');
+  const variables = Object.fromEntries(numbers.map(([name, value]) => [name, typed[name] ?? value]));
+  return mergeValues([fields, { compose: { variables } }]);
 }
 
 /** Returns the items for one site, with absolute paths and places for messages. @throws BuildError */

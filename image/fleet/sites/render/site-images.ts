@@ -16,7 +16,7 @@ import type { UploadOptions } from '../images/add-images.ts';
 import { FleetImages, type ImageOptions, type WantedImage } from '../images/fleet-images.ts';
 import { byReference, chooseImages, type NamedImage, readImageList } from '../images/image-list.ts';
 
-/** What the files `application.yaml` of one site say about images. */
+/** The fields about images, from all files `application.yaml` of one site. */
 export interface ImageWishes {
   readonly architectures: readonly ArchitectureName[] | undefined;
   readonly pullImages: boolean | undefined;

@@ -147,18 +147,25 @@ t.test('the whole application of each site is checked', async (t) => {
 });
 
 t.test('a Compose file gets each site’s values, addons and patches', async (t) => {
-  const { write, apply, objectAt } = await openTeam(t, 'site,machines,value sign\noslo,3,Kari\nrome,1,Luca');
+  const { write, apply, objectAt } = await openTeam(
+    t,
+    'site,machines,value sign\noslo,3,Kari\nrome,1,Da Luca',
+  );
   write({
     'fleet/compose/compose.yaml': `services:
-      till: { image: till:1, ports: ["81:80"], environment: { SIGN: $SIGN }, volumes: [/data] }`,
+      till: { image: till:1, ports: ["81:80"], environment: [SIGN, TAG, URL, PIN], volumes: [/data] }`,
     'fleet/all/application.yaml': `architecture: x86_64
 pullImages: false
-compose: { files: ../compose, variables: { SIGN: ${use('values.sign')} } }`,
+compose: { files: ../compose, variables: { SIGN: ${use('values.sign')}, TAG: 2.10, URL: ${use('values.sign | url')}, PIN: { secret: till/pin } } }
+secrets: [{ name: till, key: pin, generate: password }]`,
     'fleet/sites/oslo/settings.yaml': 'addons: { storage: {}, load-balancer: {} }',
     'fleet/sites/rome/more.yaml': patchOf('{ replicas: 0 }').replace(/namespace: \w+/, 'namespace: default'),
   });
   await apply();
-  t.has(objectAt('rome', 'Secret'), { stringData: { SIGN: 'Luca' } });
+  t.has(objectAt('rome', 'Secret'), {
+    data: { SIGN: btoa('Da Luca'), TAG: btoa('2.10'), URL: btoa('Da%20Luca') },
+    metadata: { annotations: { 'trivet/generate': `{"PIN":{"text":${use('default/till/pin')}}}` } },
+  });
   t.has(objectAt('oslo', 'PersistentVolumeClaim'), { spec: { storageClassName: 'replicated' } });
   const containers = [{ ports: [{ hostPort: 81 }] }];
   t.has(objectAt('rome', 'Deployment'), { spec: { replicas: 0, template: { spec: { containers } } } });

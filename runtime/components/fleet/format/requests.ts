@@ -24,7 +24,7 @@ export function isReading({ action }: { readonly action: string }): boolean {
   return action === 'secret' || !needsRecord({ action });
 }
 
-/** Whether the request may run only after the machine has recorded it. Reading cannot push such records out. */
+/** Whether the machine must record the request before it runs. Reading cannot push such records out. */
 export function needsRecord({ action }: { readonly action: string }): boolean {
   return rightFor(action) !== 'debug';
 }

@@ -1,5 +1,4 @@
-/** Answers `trivet fleet secret`. Other Secrets stay closed, because they include the keys of the site itself. */
-import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+/** Answers `trivet fleet secret`. Other Secrets stay closed, because they include the site's own keys. */
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { generatedFieldsOf } from '../../manifests/apply/generated/site-values.ts';
 import type { Parameters } from '../format/requests.ts';
@@ -15,5 +14,5 @@ export async function readSecret({ client }: Api, parameters: Parameters): Promi
     throw new Error(`The site has not generated the Secret ${name}: name one from "secrets".`);
   const key = parameters.key ?? (keys.length === 1 ? keys[0]! : '');
   if (!keys.includes(key)) throw new Error(`Name one of the generated keys of ${name}: ${keys.join(', ')}.`);
-  return { output: Buffer.from(stringAt(secret, 'data', key), 'base64').toString(), text: '' };
+  return { output: Buffer.from(secret.data?.[key] ?? '', 'base64').toString(), text: '' };
 }
