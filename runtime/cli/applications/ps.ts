@@ -62,7 +62,7 @@ function imageOf({ workload, template, container }: Service, pod: Pod | undefine
       [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])].find(({ name }) => name === container)
         ?.image,
   );
-  return namedImage(running, running === wanted ? versionOf(workload) : undefined);
+  return namedImage(running, running === wanted ? versionOf(workload.metadata) : undefined);
 }
 
 function describeIdle({ workload, container }: Service, last: Pod | undefined): string {

@@ -1,5 +1,5 @@
 /** Names container images for people: with the version that the user has named, and without a hash. Pure. */
-import type { ApiObject } from './objects/object-bytes.ts';
+import type { ObjectMeta } from './schemas/generated/types/meta-v1.ts';
 
 /** On a workload, not on its pods, so that a new version alone restarts nothing. */
 export const versionAnnotation = 'trivet/version';
@@ -7,8 +7,8 @@ export const versionAnnotation = 'trivet/version';
 /** Matches an image whose tag the user has not chosen. */
 export const unversionedImage = /^trivet\.local\/[^:]+:1(-[0-9a-f]{12})?$/;
 
-export function versionOf(workload: Partial<Pick<ApiObject, 'metadata'>>): string | undefined {
-  return workload.metadata?.annotations?.[versionAnnotation];
+export function versionOf(metadata: Pick<ObjectMeta, 'annotations'> | undefined): string | undefined {
+  return metadata?.annotations?.[versionAnnotation];
 }
 
 /**

@@ -156,15 +156,15 @@ t.test('a Compose file gets each site’s values, addons and patches', async (t)
       till: { image: till:1, ports: ["81:80"], environment: [SIGN, TAG, URL, PIN], volumes: [/data] }`,
     'fleet/all/application.yaml': `architecture: x86_64
 pullImages: false
-compose: { files: ../compose, variables: { SIGN: ${use('values.sign')}, TAG: 2.10, URL: ${use('values.sign | url')}, PIN: { secret: till/pin } } }
-secrets: [{ name: till, key: pin, generate: password }]`,
+compose: { files: ../compose, variables: { SIGN: ${use('values.sign')}, TAG: 2.10, URL: ${use('values.sign | url')}, PIN: { secret: vault/pin } } }
+secrets: [{ name: vault, key: pin, generate: password }]`,
     'fleet/sites/oslo/settings.yaml': 'addons: { storage: {}, load-balancer: {} }',
     'fleet/sites/rome/more.yaml': patchOf('{ replicas: 0 }').replace(/namespace: \w+/, 'namespace: default'),
   });
   await apply();
   t.has(objectAt('rome', 'Secret'), {
     data: { SIGN: btoa('Da Luca'), TAG: btoa('2.10'), URL: btoa('Da%20Luca') },
-    metadata: { annotations: { 'trivet/generate': `{"PIN":{"text":${use('default/till/pin')}}}` } },
+    metadata: { annotations: { 'trivet/generate': `{"PIN":{"text":${use('default/vault/pin')}}}` } },
   });
   t.has(objectAt('oslo', 'PersistentVolumeClaim'), { spec: { storageClassName: 'replicated' } });
   const containers = [{ ports: [{ hostPort: 81 }] }];

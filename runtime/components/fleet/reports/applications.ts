@@ -44,7 +44,7 @@ export function listImages({
     sets.map(({ metadata, spec }) => {
       const name = idOf({ kind, namespace: metadata?.namespace ?? '', name: metadata?.name ?? '' });
       const running = imagesOf(podsOf.get(name)?.map((pod) => pod.spec) ?? []);
-      const version = versionOf({ metadata: metadata ?? {} });
+      const version = versionOf(metadata);
       return { name, images: imagesOf([spec?.template?.spec]), running, ...(version && { version }) };
     }),
   );
