@@ -3,6 +3,8 @@
 export interface DashboardLinks {
   readonly node: string;
   readonly user: string;
+  /** Set if RBAC lets the user see nothing. */
+  readonly hasNoRights?: boolean;
   /** Each works once: one is for the browser of this computer, and the other one is printed. */
   readonly tokens: readonly [string, string];
   readonly expiresInSeconds: number;

@@ -55,6 +55,8 @@ export interface ClusterStatus {
   /** null until the node is a member. */
   readonly clusterId: string | null;
   readonly highAvailability: boolean;
+  /** The number of machines that the site is meant to have: the leader's `cluster.expect`, but at most 3. */
+  readonly expectedNodes?: number;
   /** How many nodes may fail at the same time without stopping the cluster. */
   readonly survives: number;
   /** If the cluster is not highly available: the reason, and what to do. */
@@ -381,6 +383,8 @@ export interface NodeStatus {
   readonly stores?: boolean;
   /** Set if the node is not `online` only because a new leader has not heard from it yet. */
   readonly isAwaited?: boolean;
+  /** Set if the node has just become a member, and is still starting. It may not be `online` yet. */
+  readonly isJoining?: boolean;
   /** Set if `problem` is a lack of space. */
   readonly isDiskFull?: boolean;
   readonly appliedIndex: number;

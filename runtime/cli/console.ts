@@ -7,6 +7,7 @@ import { pause, realClock } from '../base/clock.ts';
 import { machineInterfaces } from '../base/cluster-network.ts';
 import { lineSize } from '../machine/console/drawing.ts';
 import { type ConsoleFacts, usableAddresses } from '../machine/console/facts.ts';
+import { readUplink } from '../machine/console/read-uplink.ts';
 import { renderScreen } from '../machine/console/screen.ts';
 import { ConsoleTerminal, consoleDevices } from '../machine/console/terminals.ts';
 import { socketOf } from './commands/reach-node.ts';
@@ -85,6 +86,7 @@ class Observer {
   #client: AdminClient | null = null;
   #status: ClusterStatus | null = null;
   #enrolment: EnrolmentAnswer | null = null;
+  #site: ConsoleFacts['site'] = null;
   #silence: ConsoleFacts['silence'] = null;
 
   constructor(socket: string) {
@@ -96,6 +98,11 @@ class Observer {
       this.#client ??= await connectAdmin(this.#socket);
       this.#status = await this.#client.request('status', {}, patiently);
       this.#enrolment = await this.#lookAtEnrolment(this.#client, this.#status);
+      // The agent refuses the request until its components have started.
+      const isMember = this.#status.self.state === 'member';
+      this.#site = isMember
+        ? await this.#client.request('status.site', {}, patiently).catch(() => null)
+        : null;
       this.#silence = null;
     } catch (error) {
       this.close();
@@ -107,6 +114,8 @@ class Observer {
       addresses: usableAddresses(machineInterfaces(networkInterfaces())),
       status: this.#status,
       enrolment: this.#enrolment,
+      site: this.#site,
+      uplink: readUplink(),
       silence: this.#silence,
     };
   }

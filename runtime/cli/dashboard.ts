@@ -35,6 +35,10 @@ export async function dashboardCommand(agent: AgentAddress, input: Input): Promi
   const link = `${origin}/#sign-in=${printed}`;
   const problem = await probe(endpoint, links);
   if (problem !== null) process.stderr.write(`trivet: ${problem}\n`);
+  if (links.hasNoRights)
+    process.stderr.write(
+      `trivet: ${oneLine(links.user)} has no rights, so the page will be empty. Check the name, or bind a role to it, such as "view".\n`,
+    );
   if (input.flag('json')) {
     const { node, user, expiresInSeconds, fingerprint } = links;
     process.stdout.write(`${JSON.stringify({ link, node, user, expiresInSeconds, fingerprint }, null, 2)}\n`);

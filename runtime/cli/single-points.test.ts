@@ -31,7 +31,7 @@ t.test('the status says which workloads return, and what to do', async (t) => {
     'at risk:   9 workloads would stop with one lost machine, and 1 would stay down.',
     '           Data\\u001bbase shop/db stays down without n1: its PVC data is only there.',
     '             With the addon storage: trivet volumes move shop/data --to-class replicated',
-    '           Deployment shop/web returns by itself without n1: all its 2 ready pods are there.',
+    '           Deployment shop/web moves to another machine if n1 fails, and is down until then: all its 2 ready pods run on n1.',
     '             To spread them: kubectl -n shop rollout restart deployment/web',
     `           With one pod, which returns by itself: ${[...'abcde'].map((name) => `Deployment shop/${name}`).join(', ')}.`,
     '           And 2 more: trivet status --json',

@@ -61,10 +61,11 @@ export function formatVolumes(
 }
 
 function rowOf(volume: ListedVolume): readonly string[] {
-  const { storageClass, sizeBytes, usedBytes, state, copies, driver } = volume;
+  const { storageClass, sizeBytes, usedBytes, diskFreeBytes, state, copies, driver } = volume;
   const place = [copiesText(copies), driver && `by ${driver}`].filter(Boolean).join(' ');
-  const used =
-    usedBytes === null ? '' : `${bytes(usedBytes)} (${Math.round((100 * usedBytes) / sizeBytes)}%)`;
+  const share = `${Math.round((100 * (usedBytes ?? 0)) / sizeBytes)}%`;
+  const room = diskFreeBytes === undefined ? share : `${bytes(diskFreeBytes)} left`;
+  const used = usedBytes === null ? '' : `${bytes(usedBytes)} (${room})`;
   const cells = [nameOf(volume), storageClass, bytes(sizeBytes), used, state.text, place];
   return cells.map((cell) => cell.replaceAll('\u00a0', ' ') || '-');
 }

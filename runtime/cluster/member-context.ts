@@ -20,6 +20,8 @@ export interface MemberContext {
   readonly version: string;
   readonly clusterName: string;
   readonly clusterId: string;
+  /** `cluster.expect`. */
+  readonly expect: number;
   readonly sealing: SealingKeeper;
   /** The cluster's present settings. */
   readonly settings: SettingsKeeper;

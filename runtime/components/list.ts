@@ -33,6 +33,8 @@ import { slots } from './slots/declaration.ts';
 import { storage } from './storage/declaration.ts';
 import { defaultClass } from './storage/default-class/declaration.ts';
 import { replicatedVolumes } from './storage/node/declaration.ts';
+import { summary } from './summary/declaration.ts';
+import { statusPage } from './summary/page/declaration.ts';
 import { uplink } from './uplink/declaration.ts';
 import { volumes } from './volumes/declaration.ts';
 import { witness } from './witness/declaration.ts';
@@ -48,6 +50,7 @@ const all = [
   volumes,
   volumeBackups,
   problems,
+  summary,
   deletedPods,
   devices,
   power,
@@ -68,6 +71,7 @@ const all = [
   monitoring,
   alerts,
   dashboard,
+  statusPage,
   storage,
   backup,
   registry,

@@ -32,7 +32,10 @@ export function formatTime(time: number | string): string {
 
 function reportDetails(report: Report, ageSeconds: number): readonly Detail[] {
   const { updates, backup, configuration, request } = report;
-  const availability = report.isHighlyAvailable ? 'highly available' : 'not highly available';
+  const isAlone =
+    report.machines.length === 1 && !report.problems.some(({ code }) => code === 'MachineMissing');
+  const lesser = isAlone ? 'a single machine' : 'not highly available';
+  const availability = report.isHighlyAvailable ? 'highly available' : lesser;
   const applied = (isApplied: boolean, origin?: string): string =>
     describeTrial(trialOf(report, origin)) ?? (isApplied ? 'applied' : 'not applied');
   return [

@@ -100,6 +100,7 @@ export function openMemberContext(
     version: systemVersion,
     clusterName: config.cluster.name,
     clusterId: membership.credentials.clusterId,
+    expect: config.cluster.expect,
     sealing,
     settings,
     ranges,

@@ -101,6 +101,7 @@ const sharedCodes = {
   },
   DiskFull: {
     command: 'trivet volumes',
+    staff: 'The disk of this machine is nearly full. Call your support.',
     help: 'The data partition is nearly full. The message says what fills it; see [shortages](nodes.md#shortages).',
   },
   ConntrackTableFilling: {

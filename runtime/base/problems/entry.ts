@@ -35,8 +35,8 @@ export interface Entry {
   readonly kind?: ProblemKind;
   /**
    * Plain sentences for the people at the site, who have no computer: first what is wrong, then what they can
-   * do. The screen and the status page show them instead of "Working". By default, a critical problem gets
-   * the sentences of its kind, and a warning is left to the operators.
+   * do. The screen and the status page show them instead of "Working". By default, a critical problem says to
+   * call the support, and a warning is left to the operators.
    */
   readonly staff?: string;
 }

@@ -17,6 +17,8 @@ export interface Problem {
   readonly isHealth: boolean;
   /** Set if a server outside of the site cannot be reached. Such a problem says nothing about a version. */
   readonly isOfUplink?: boolean;
+  /** The offline machines because of which a workload lacks pods. */
+  readonly lostMachines?: readonly string[];
   /** The subjects that hold the route, port or address that it lacks, if that is its only known fault. */
   readonly rivals?: readonly string[];
   /** One sentence that describes the problem. */

@@ -59,3 +59,14 @@ t.test('Liveness considers a node steady after ten seconds online', async (t) =>
   liveness.update([voter], statusWith(20), 10_000);
   t.notOk(liveness.isSteady(voter, 10_001), 'a node that was offline is no longer steady');
 });
+
+t.test('a new member is joining until it is steady, and for two minutes at most', async (t) => {
+  const { liveness } = make();
+  const late = 'd' as NodeId;
+  liveness.update([spare], statusWith(0), 0);
+  t.notOk(liveness.isJoining(spare, 0), 'a member that was there before this leader is not');
+  t.ok(liveness.isJoining(voter, 0));
+  for (const now of [1_000, 11_000]) liveness.update([spare, voter, late], statusWith(0), now);
+  t.same([liveness.isJoining(voter, 11_000), liveness.isJoining(late, 11_000)], [false, true]);
+  t.notOk(liveness.isJoining(late, 121_000));
+});

@@ -9,6 +9,8 @@ import { offlineMilliseconds, type ReportBook } from './reports.ts';
 
 /** A node counts as steady once it has been online for this long. */
 const steadyMilliseconds = 10_000;
+/** A new member that has not become steady within this time no longer counts as joining. */
+const joiningMilliseconds = 120_000;
 
 export interface LivenessOptions {
   readonly self: NodeId;
@@ -27,6 +29,8 @@ export class Liveness {
   readonly #options: LivenessOptions;
   readonly #book: ReportBook;
   readonly #onlineSince = new Map<NodeId, number>();
+  /** When each member appeared; null if it was there before this leader, or has become steady. */
+  readonly #joinedAt = new Map<NodeId, number | null>();
   #leadingSince: number | null = null;
 
   constructor(options: LivenessOptions, book: ReportBook) {
@@ -42,12 +46,17 @@ export class Liveness {
     if (status === null) {
       this.#leadingSince = null;
       this.#onlineSince.clear();
+      this.#joinedAt.clear();
       return;
     }
+    const isFirst = this.#leadingSince === null;
     this.#leadingSince ??= now;
+    for (const id of new Set(this.#joinedAt.keys()).difference(new Set(ids))) this.#joinedAt.delete(id);
     for (const id of ids) {
       if (!this.isOnline(id, status, now)) this.#onlineSince.delete(id);
       else if (!this.#onlineSince.has(id)) this.#onlineSince.set(id, now);
+      if (isFirst || this.isSteady(id, now)) this.#joinedAt.set(id, null);
+      else if (!this.#joinedAt.has(id)) this.#joinedAt.set(id, now);
     }
   }
 
@@ -92,6 +101,12 @@ export class Liveness {
     const limit = Math.max(offlineMilliseconds, 2 * this.#options.electionMilliseconds());
     const isEarly = now - (this.#leadingSince ?? now) < limit;
     return isEarly && !this.isOnline(id, status, now) && !this.isLost(id, status, now);
+  }
+
+  /** Whether the node is a new member that is still starting. `update` may not have seen it yet. */
+  isJoining(id: NodeId, now: number): boolean {
+    const at = this.#joinedAt.get(id);
+    return this.#leadingSince !== null && at !== null && now - (at ?? now) < joiningMilliseconds;
   }
 
   isSteady(id: NodeId, now: number): boolean {

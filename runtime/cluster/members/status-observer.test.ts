@@ -34,7 +34,11 @@ t.test('a member whose protocol is too old is named with its step, and may not h
       status: () => ({ role: 'leader', leader: identity.id, commit: 0, configuration }),
     },
   } as unknown as MemberContext;
-  const liveness = { isOnline: () => true, isAwaited: () => false } as unknown as Liveness;
+  const liveness = {
+    isOnline: () => true,
+    isAwaited: () => false,
+    isJoining: () => false,
+  } as unknown as Liveness;
   const observer = new RoleObserver(context, () => book.get(identity.id)!.report, book, liveness);
   t.equal(observer.candidates().length, 3, 'in a site that was never updated, all keep their seats');
   hasMark = true;

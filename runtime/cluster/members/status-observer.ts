@@ -65,6 +65,7 @@ export class StatusObserver {
       revision: replica.machine.view.number('revision'),
       nodes: this.#roster().map((member) => this.#describe(member, status)),
       roles: settings.now.roles,
+      expect: this.#context.expect,
       mayVote: this.#observer.candidates().length,
       time,
       features: readFeatures(replica.machine.view),
@@ -157,6 +158,7 @@ export class StatusObserver {
         ? this.#liveness.isOnline(member.id, status, monotonicNow())
         : isSelf || member.id === status.leader,
       ...(leading && this.#liveness.isAwaited(member.id, status, monotonicNow()) && { isAwaited: true }),
+      ...(leading && this.#liveness.isJoining(member.id, monotonicNow()) && { isJoining: true }),
       problem: report?.problem ?? null,
       stores: report?.stores ?? true,
       ...(report?.isDiskFull && { isDiskFull: true }),

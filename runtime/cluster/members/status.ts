@@ -14,6 +14,8 @@ export interface StatusObservation {
   readonly nodes: readonly NodeStatus[];
   /** The number of voters in the cluster's settings. */
   readonly roles: { readonly voters: number };
+  /** `cluster.expect`. Default: 1. */
+  readonly expect?: number;
   /** The number of members that may vote. */
   readonly mayVote: number;
   readonly time: number | null;
@@ -34,6 +36,8 @@ export function composeStatus(observation: StatusObservation): ClusterStatus {
     clusterName: observation.clusterName,
     clusterId: observation.clusterId,
     highAvailability,
+    // A larger site may have been made smaller since.
+    expectedNodes: Math.min(3, observation.expect ?? 1),
     survives,
     reason: highAvailability ? null : explain(observation, voters, online, quorum),
     leader: observation.leader,
@@ -88,7 +92,7 @@ export function cutOffStatus(own: ClusterStatus, leader: NodeId): ClusterStatus 
 }
 
 function explain(
-  { nodes, roles, mayVote, leader }: StatusObservation,
+  { nodes, roles, mayVote, leader, expect = 1 }: StatusObservation,
   voters: readonly NodeStatus[],
   online: readonly NodeStatus[],
   quorum: number,
@@ -112,8 +116,8 @@ function explain(
     return 'The cluster is set to have one voter (roles.voters), so it does not survive the loss of that node. For three: trivet config set roles.voters 3.';
   if (nodes.length < roles.voters) {
     const missing = roles.voters - nodes.length;
-    if (nodes.length === 1)
-      return 'The cluster works with one node, and stops if that node fails. For high availability, add 2 more.';
+    if (nodes.length === 1 && expect === 1)
+      return 'This site is a single machine, as intended. For high availability, add 2 more.';
     const why =
       nodes.length === 2
         ? ' With two nodes only one votes: if both voted, the cluster would stop as soon as one of them failed.'

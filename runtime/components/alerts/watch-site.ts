@@ -9,6 +9,7 @@ import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import type { Term } from '../component.ts';
 import { isOfWorkload, type Workloads } from '../problems/application-problems.ts';
 import { followWorkloads } from '../problems/follow-workloads.ts';
+import { circumstancesOf, observeWorkloads } from '../problems/observed-workloads.ts';
 import type { Statuses } from '../problems/read-statuses.ts';
 import { withApplications } from '../problems/site-problems.ts';
 import { statusProblems } from '../problems/status-problems.ts';
@@ -65,7 +66,9 @@ export async function watchSite(term: Term, options: NotifierOptions, readStatus
  */
 export function observeSite({ own, others }: Statuses, workloads: Workloads | null): Observation {
   const shown = statusProblems(own, others);
-  const problems = workloads ? withApplications(shown, workloads) : shown;
+  const problems = workloads
+    ? withApplications(shown, observeWorkloads(workloads, circumstancesOf(own)))
+    : shown;
   const keys = new Set(problems.map(({ key }) => key));
   const offline = own.nodes.filter(({ online }) => !online).map(({ name }) => name);
   const silent = new Set(own.nodes.flatMap(({ name, online }) => (online ? name : [])));

@@ -48,7 +48,10 @@ export function start(context: ComponentContext): Dashboard {
     log: context.log,
   });
   const { port, problems, stop } = openAddonPort('dashboard', context, handle);
-  const issue = (grant: Grant) => issueLinks(context, port, links, grant);
+  const issue = async (grant: Grant) => {
+    const { hasNone } = await observer.rightsOf(grant.user);
+    return { ...(await issueLinks(context, port, links, grant)), ...(hasNone && { hasNoRights: true }) };
+  };
   return {
     issue,
     waitsFor: () => (port.open === null && port.problem === null ? starting : null),

@@ -3,6 +3,7 @@
 import type { Problem } from '../../base/problems/problem.ts';
 import type { SinglePoints } from '../problems/describe-point.ts';
 import type { State } from '../site-copy/state.ts';
+import type { Room } from '../volumes/volume-room.ts';
 import type { VolumeView } from '../volumes/volume-view.ts';
 
 export interface SiteView {
@@ -19,6 +20,8 @@ export interface SiteView {
   readonly isRestricted: boolean;
   readonly hasMonitoring: boolean;
   readonly survives: number | null;
+  /** The time of the last complete backup. Null if it is unknown, or if the user may see nothing. */
+  readonly backup: number | 'off' | 'none' | null;
   /** Null with one machine, without a quorum, and for users who see only a part of the site. */
   readonly singlePoints: SinglePoints | null;
   readonly problems: readonly Problem[];
@@ -63,7 +66,7 @@ export interface ApplicationView extends ApplicationName {
   readonly summary: string;
   readonly restarts: number;
   readonly nodes: readonly string[];
-  /** The URLs of its Ingresses. */
+  /** Where visitors reach it, each as a URL or as `HOST:PORT`. */
   readonly pages?: readonly string[];
 }
 
@@ -72,13 +75,20 @@ export interface Usage {
   readonly memoryBytes: number;
 }
 
+export interface ContainerView {
+  readonly name: string;
+  readonly image: string;
+  /** Why it has failed, as a sentence. Missing if it has not. */
+  readonly failure?: string;
+}
+
 export interface PodView {
   readonly name: string;
   readonly state: State;
   readonly node: string;
   readonly restarts: number;
   readonly created: string;
-  readonly containers: readonly { readonly name: string; readonly image: string }[];
+  readonly containers: readonly ContainerView[];
   readonly usage: Usage | null;
 }
 
@@ -93,12 +103,14 @@ export interface EventView {
 
 export interface ApplicationDetails {
   readonly labels: Readonly<Record<string, string>>;
+  /** Sentences on whose manifests restore it; '' if none do. */
+  readonly owner: string;
   readonly pods: readonly PodView[];
   readonly events: readonly EventView[] | null;
 }
 
-/** The used bytes of claims, by `NAMESPACE/NAME`. */
-export type VolumeUse = Readonly<Record<string, number>>;
+/** By `NAMESPACE/NAME` of the claims. */
+export type VolumeUse = Readonly<Record<string, Room>>;
 
 export interface SystemView {
   readonly addons: readonly {

@@ -9,6 +9,7 @@ export const manifests = {
     ManifestNotApplied: {
       isHealth: true,
       delaySeconds: 10,
+      staff: 'A part of the application could not be installed. Call your support.',
       help: 'The API has refused an object of the manifests. Correct the field that the message names.',
     },
     SourceNotFetched: {

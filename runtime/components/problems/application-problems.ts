@@ -11,7 +11,7 @@ import type { CronJob, Job } from '../../kubernetes/api/schemas/generated/types/
 import type { Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { isStopped } from '../../kubernetes/api/service-commands.ts';
 import { partOfLabel } from '../manifest-labels.ts';
-import { type Cause, cannotStart, explainPods } from './explain-pod.ts';
+import { type Cause, cannotStart, explainLoss, explainPods } from './explain-pod.ts';
 import { explainMissingPods } from './missing-pods.ts';
 import {
   type RolloutState,
@@ -28,6 +28,8 @@ export interface Workloads {
   /** Without them, a CronJob has no problem while its next run is active. */
   readonly jobs?: readonly Job[];
   readonly pods: readonly Pod[];
+  /** The names of the machines that are offline (`observed-workloads.ts`). */
+  readonly offline?: readonly string[];
 }
 
 type Described = Pick<Pod, 'metadata'>;
@@ -73,8 +75,15 @@ export function applicationProblems(all: Workloads): readonly Problem[] {
     rollout,
     workload: { ...set, kind },
   });
-  const causeOf = (one: Application) =>
-    explainPods(podsOf.get(idOf(one))?.filter((pod) => !isReady(pod)) ?? []);
+  const unready = (one: Application) => podsOf.get(idOf(one))?.filter((pod) => !isReady(pod)) ?? [];
+  const causeOf = (one: Application) => explainPods(unready(one));
+  // The pod of a lost machine stays after its deletion, and can keep a StatefulSet from getting a new one.
+  const deletedOf = Map.groupBy(
+    all.pods.filter(({ metadata }) => metadata?.deletionTimestamp),
+    (pod) => idOf(ownerOf(pod)),
+  );
+  const lossOf = (one: Application) =>
+    explainLoss(podsOf.has(idOf(one)) ? unready(one) : (deletedOf.get(idOf(one)) ?? []), all.offline ?? []);
   const applications: readonly Counted[] = [
     ...all.deployments.filter(isWatched).map((set) => scaled('Deployment', set, rolloutOfDeployment(set))),
     ...all.statefulSets.filter(isWatched).map((set) => scaled('StatefulSet', set, rolloutOfStatefulSet(set))),
@@ -100,7 +109,9 @@ export function applicationProblems(all: Workloads): readonly Problem[] {
     ),
     ...others
       .filter(({ ready, wanted, rollout = 'done' }) => ready < wanted || rollout !== 'done')
-      .map((one) => shortage(one, causeOf(one), explainMissingPods(one.workload, all.jobs ?? []))),
+      .map((one) =>
+        shortage(one, lossOf(one) ?? causeOf(one), explainMissingPods(one.workload, all.jobs ?? [])),
+      ),
     ...(all.jobs ?? [])
       .filter((job) => isWatched(job) && job.metadata?.labels?.[partOfLabel] !== undefined)
       .flatMap((job) => failedJob(job, causeOf(counted('Job', job)))),
@@ -160,12 +171,15 @@ function shortage(application: Counted, cause: Cause | undefined, wait: string |
     hasFailed: false,
   };
   const fields = fieldsOf(namespace, cause ?? missing);
+  const lost = cause?.lostMachines ?? [];
+  const why =
+    lost.length === 0 ? '' : `, because ${lost.join(' and ')} ${lost.length > 1 ? 'are' : 'is'} offline`;
   if (ready === 0 && wanted > 0)
-    return problemOf('ApplicationDown', id, { ...fields, title: `${id} is down.` });
+    return problemOf('ApplicationDown', id, { ...fields, title: `${id} is down${why}.` });
   if (ready < wanted)
     return problemOf('ApplicationDegraded', id, {
       ...fields,
-      title: `${id} has only ${ready} of ${wanted} pods ready.`,
+      title: `${id} has only ${ready} of ${wanted} pods ready${why}.`,
     });
   return problemOf('RolloutStuck', id, {
     ...fields,
@@ -175,13 +189,14 @@ function shortage(application: Counted, cause: Cause | undefined, wait: string |
   });
 }
 
-function fieldsOf(namespace: string, { advice, words, hasFailed, isOfUplink }: Cause) {
+function fieldsOf(namespace: string, { advice, words, hasFailed, isOfUplink, lostMachines }: Cause) {
   return {
     namespace,
     advice,
     command: `kubectl -n ${namespace} ${words}`,
     ...(hasFailed && { delaySeconds: failedSeconds }),
     ...(isOfUplink && { isOfUplink }),
+    ...(lostMachines && { lostMachines }),
   };
 }
 

@@ -50,11 +50,12 @@ export function describePoint(facts: PointFacts): SinglePoint {
   const subject = `${kind} ${namespace}/${name}`;
   const returns = cause === 'together' || cause === 'sharedClaim' || cause === 'onePod';
   const [reason, advice] = explain(facts);
-  const title = `${subject} ${returns ? 'returns by itself' : 'stays down'} without ${node}: ${reason}.`;
+  const effect = returns ? `moves to another machine if ${node} fails` : `stays down without ${node}`;
+  const title = `${subject} ${effect}${returns ? ', and is down until then' : ''}: ${reason}.`;
   return { subject, namespace, node, cause, ...(claim && { claim }), returns, title, advice };
 }
 
-function explain({ kind, namespace, name, pods, cause, claim }: PointFacts): readonly [string, string] {
+function explain({ kind, namespace, name, node, pods, cause, claim }: PointFacts): readonly [string, string] {
   switch (cause) {
     case 'localClaim':
       return [
@@ -81,14 +82,14 @@ function explain({ kind, namespace, name, pods, cause, claim }: PointFacts): rea
       return ['the cluster needs that machine to move pods', 'Make the cluster highly available.'];
     case 'together':
       return [
-        `all its ${pods} ready pods are there`,
+        `all its ${pods} ready pods run on ${node}`,
         kind === 'Deployment' || kind === 'StatefulSet'
           ? `To spread them: kubectl -n ${namespace} rollout restart ${kind.toLowerCase()}/${name}`
           : 'To spread them, delete one of them.',
       ];
     case 'sharedClaim':
-      return [`all its ${pods} ready pods are there, because they share the PVC ${claim}`, ''];
+      return [`all its ${pods} ready pods run on ${node}, because they share the PVC ${claim}`, ''];
     case 'onePod':
-      return ['its only ready pod is there', ''];
+      return ['it has only one ready pod', ''];
   }
 }

@@ -10,7 +10,10 @@ import { membershipProblems } from './status-problems.ts';
 /** Whether every node shows it, and not only the one that has found it. */
 export function isShownEverywhere({ isHealth, code }: Problem): boolean {
   return (
-    isHealth || ['ApplicationStopped', 'CronJobFailed', 'RestoreIncomplete', 'HostPortTaken'].includes(code)
+    isHealth ||
+    ['ApplicationStopped', 'CronJobFailed', 'RestoreIncomplete', 'HostPortTaken', 'VolumeFilling'].includes(
+      code,
+    )
   );
 }
 

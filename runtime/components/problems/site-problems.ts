@@ -1,6 +1,6 @@
 /** Joins the problems of the workloads with all others. Pure. */
 
-import type { Problem } from '../../base/problems/problem.ts';
+import { delayOf, type Problem } from '../../base/problems/problem.ts';
 import { applicationProblems, isOfWorkload, type Workloads } from './application-problems.ts';
 import { joinProblems, withoutPods } from './join-problems.ts';
 
@@ -22,5 +22,13 @@ export function withApplications(others: readonly Problem[], workloads: Workload
 
 /** Makes a note of a workload's problem that has not lasted for its delay yet. */
 export function asStarting(problem: Problem): Problem {
-  return { ...problem, severity: 'info', title: `${problem.subject} is starting.` };
+  const title = problem.lostMachines ? problem.title : `${problem.subject} is starting.`;
+  return { ...problem, severity: 'info', title };
+}
+
+/** Whether a normal start explains the problem. A live page shows one with a clear cause at once. */
+export function mayBeStart(problem: Problem): boolean {
+  return (
+    (problem.since ?? problem.delaySeconds ?? problem.lostMachines) === undefined && delayOf(problem) > 0
+  );
 }

@@ -13,6 +13,7 @@ import { Delays } from './delays.ts';
 import { followWorkloads } from './follow-workloads.ts';
 import { readListRecord, SiteList } from './keep-list.ts';
 import { methods } from './methods.ts';
+import { observeWorkloads, offlineMembers } from './observed-workloads.ts';
 import { askProblems } from './sources.ts';
 
 declare module '../component.ts' {
@@ -52,7 +53,7 @@ export function start(context: ComponentContext): RunningProblems {
     isDue: (problem) =>
       delays.sightings.get(reportedBy(context.nodeName() ?? '', problem).key)?.isDue === true,
     lead: (term) => {
-      const list = new SiteList({ ...context, client: term.client, workloads: lazyWorkloads(term) });
+      const list = new SiteList({ ...context, client: term.client, workloads: lazyWorkloads(term, context) });
       terms.set({ signal: term.signal, list });
       void list.run(term);
     },
@@ -67,11 +68,15 @@ export function start(context: ComponentContext): RunningProblems {
 }
 
 /** A new leader first replaces the pods of a lost node, which further informers would delay. */
-function lazyWorkloads(term: ControllerContext): () => Workloads | null {
+function lazyWorkloads(
+  term: ControllerContext,
+  { clock, members }: ComponentContext,
+): () => Workloads | null {
   let read: (() => Workloads | null) | undefined;
   return () => {
     read ??= followWorkloads(term);
-    return read();
+    const all = read();
+    return all && observeWorkloads(all, { now: clock.wallNow(), offline: offlineMembers(members) });
   };
 }
 

@@ -70,3 +70,25 @@ t.test(
     );
   },
 );
+
+t.test('a single machine has no problem for being alone, unless it is meant to have others', async (t) => {
+  const whole = statusOf('node-1');
+  const codesOf = (size: number, expectedNodes: number) =>
+    statusProblems(
+      { ...whole, nodes: whole.nodes.slice(0, size), reason: 'Add more.', expectedNodes },
+      [],
+    ).map(({ code, severity }) => `${code} ${severity}`);
+  t.same(codesOf(1, 1), []);
+  t.same(codesOf(2, 2), ['NotHighlyAvailable info']);
+  t.same([codesOf(1, 3), codesOf(2, 3)], [['MachineMissing warning'], ['MachineMissing warning']]);
+});
+
+t.test('a machine that is joining is not offline', async (t) => {
+  const { nodes, ...rest } = statusOf('node-1');
+  const joining = { ...nodes[2]!, role: 'spare', online: false, isJoining: true } as const;
+  const problems = statusProblems({ ...rest, reason: 'Wait.', nodes: [...nodes.slice(0, 2), joining] }, []);
+  t.same(
+    problems.map(({ severity }) => severity),
+    ['info'],
+  );
+});

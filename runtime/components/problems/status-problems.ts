@@ -14,7 +14,12 @@ import { problemsOfStatus } from '../../base/problems/sentences.ts';
 import { isOfWorkload } from './application-problems.ts';
 import { joinProblems } from './join-problems.ts';
 
-const ofMembership: readonly ProblemCode[] = ['NoQuorum', 'MachineOffline', 'NotHighlyAvailable'];
+const ofMembership: readonly ProblemCode[] = [
+  'NoQuorum',
+  'MachineOffline',
+  'MachineMissing',
+  'NotHighlyAvailable',
+];
 
 /** A problem that several nodes show becomes one. Only `own` decides which machines are online. */
 export function statusProblems(own: ClusterStatus, others: readonly ClusterStatus[]): readonly Problem[] {
@@ -39,7 +44,8 @@ function seenFromOutside(node: string, found: Problem): Problem {
 }
 
 /** Never change the keys, because stored alerts continue under them. */
-export function membershipProblems({ leader, nodes, reason, self, time }: ClusterStatus): readonly Problem[] {
+export function membershipProblems(status: ClusterStatus): readonly Problem[] {
+  const { leader, nodes, reason, self, time, expectedNodes = 1 } = status;
   const advice = reason ?? '';
   if (leader === null) {
     const title = `${self.name} reaches no quorum.`;
@@ -54,12 +60,18 @@ export function membershipProblems({ leader, nodes, reason, self, time }: Cluste
   }
   // Only the leader knows which machines are offline, and it has not answered.
   if (time === null) return [];
-  const offline = nodes.filter(({ online }) => !online);
+  const offline = nodes.filter(({ online, isJoining, role }) => !online && !(isJoining && role !== 'voter'));
   const problems = offline.map(({ name }) => offlineProblem(name, reason === null));
   const isSmall = nodes.length - offline.length < 3;
   if (reason === null || offline.some(({ role }) => isSmall || role === 'voter')) return problems;
-  // A site with one or two machines was built without high availability.
-  const severity = isSmall ? 'info' : 'warning';
+  if (nodes.length < expectedNodes) {
+    const title = `The site is meant to have ${expectedNodes} machines, but has ${nodes.length}.`;
+    const remedy = `${advice} If it shall stay smaller, lower cluster.expect.`;
+    return [...problems, problemOf('MachineMissing', 'Cluster', { title, advice: remedy })];
+  }
+  if (nodes.length === 1) return problems;
+  // A site with two machines was built without high availability, and a new machine soon brings it.
+  const severity = isSmall || nodes.some(({ isJoining }) => isJoining) ? 'info' : 'warning';
   const title = 'The cluster would not survive the loss of a machine.';
   return [
     ...problems,

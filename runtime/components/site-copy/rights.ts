@@ -11,11 +11,10 @@ import { type Authorizer, allowMasters, anyOf } from '../../kubernetes/apiserver
 import { rbacAuthorizer } from '../../kubernetes/apiserver/authorization/rbac.ts';
 import { createRbacIndex } from '../../kubernetes/apiserver/authorization/rbac-index.ts';
 import { type Resource, resources } from '../../kubernetes/client/object-ref.ts';
-import { maxObjects, readObjects, type StoredObjects } from './stored-objects.ts';
+import { maxObjects, type ObjectsByResource, readResources } from './stored-objects.ts';
 
 export interface SiteCopy {
-  /** By the name of the resource. */
-  readonly objects: ReadonlyMap<string, StoredObjects>;
+  readonly objects: ObjectsByResource;
   readonly authorizer: Authorizer;
 }
 
@@ -27,28 +26,14 @@ const shown = [deployments, statefulSets, daemonSets, cronJobs, jobs, pods, node
 export const podMetrics: Resource = { group: 'metrics.k8s.io', version: 'v1beta1', resource: 'pods' };
 export const nodeMetrics: Resource = { ...podMetrics, resource: 'nodes' };
 
-const storedAt: Readonly<Record<string, string>> = {
-  nodes: 'minions',
-  services: 'services/specs',
-  ingresses: 'ingress',
-};
-
 /** @param more the names of further resources to read */
 export async function readSiteCopy(
   store: Pick<Store, 'range'>,
   previous: SiteCopy | null,
   more: readonly string[] = [],
 ): Promise<SiteCopy> {
-  const reads = [
-    ...ruleResources,
-    'persistentvolumes',
-    ...more,
-    ...shown.map(({ resource }) => resource),
-  ].map(async (name) => {
-    const below = `${storedAt[name] ?? name}/`;
-    return [name, await readObjects(store, below, previous?.objects.get(name))] as const;
-  });
-  const objects = new Map(await Promise.all(reads));
+  const names = [...ruleResources, 'persistentvolumes', ...more, ...shown.map(({ resource }) => resource)];
+  const objects = await readResources(store, names, previous?.objects);
   if (previous && ruleResources.every((name) => objects.get(name) === previous.objects.get(name)))
     return { ...previous, objects };
   const index = createRbacIndex();
@@ -85,6 +70,14 @@ export class Rights {
 
   get isRestricted(): boolean {
     return !this.maySeeSystem || !shown.every((resource) => this.mayList(resource));
+  }
+
+  /** Whether the user may see nothing at all. False while that is unknown. */
+  get hasNone(): boolean {
+    const bindings = this.#copy?.objects.get('rolebindings')?.values() ?? [];
+    const namespaces = new Set(['', ...[...bindings].map(({ metadata }) => metadata.namespace ?? '')]);
+    const maySee = (namespace: string) => shown.some((resource) => this.mayList(resource, namespace));
+    return this.hasCopy && !this.maySeeSystem && ![...namespaces].some(maySee);
   }
 
   mayList(resource: Resource, namespace = ''): boolean {

@@ -24,12 +24,35 @@ type Reader = Pick<Store, 'range'>;
 /** By their keys in the datastore. */
 export type StoredObjects = ReadonlyMap<string, ApiObject>;
 
+/** By the name of the resource. */
+export type ObjectsByResource = ReadonlyMap<string, StoredObjects>;
+
 /** Further objects of one resource are left out, and the page says so. */
 export const maxObjects = 3_000;
 const readsAtOnce = 16;
 /** A node without a replica asks the leader, which may be gone. */
 const limitMilliseconds = 2_000;
 const local = { serializable: true, withoutLeader: true };
+
+const storedAt: Readonly<Record<string, string>> = {
+  nodes: 'minions',
+  services: 'services/specs',
+  ingresses: 'ingress',
+  gateways: 'gateway.networking.k8s.io/gateways',
+  httproutes: 'gateway.networking.k8s.io/httproutes',
+};
+
+export async function readResources(
+  store: Reader,
+  names: readonly string[],
+  previous?: ObjectsByResource | null,
+): Promise<ObjectsByResource> {
+  const reads = names.map(
+    async (name) =>
+      [name, await readObjects(store, `${storedAt[name] ?? name}/`, previous?.get(name))] as const,
+  );
+  return new Map(await Promise.all(reads));
+}
 
 /** Reads only the objects that have changed. Returns `previous` itself if none has. */
 export async function readObjects(store: Reader, below: string, previous?: StoredObjects | null) {
@@ -59,11 +82,13 @@ export async function readBindings(store: Reader): Promise<readonly Binding[]> {
 
 /** Returns '' if there is none, or if the store does not answer. */
 export async function readPublishedAddress(store: Reader, node: string): Promise<string> {
-  const key = `/registry/configmaps/${addressesName.namespace}/${addressesName.name}`;
-  const map: ObjectLike<ConfigMap> | null = await within(limitMilliseconds, readObject(store, key)).catch(
-    () => null,
-  );
+  const map = await within(limitMilliseconds, readSystemMap(store, addressesName.name)).catch(() => null);
   return new Map(Object.entries(map?.data ?? {})).get(node) ?? '';
+}
+
+/** Reads a ConfigMap of `kube-system`. Returns null if there is none. */
+export function readSystemMap(store: Reader, name: string): Promise<ObjectLike<ConfigMap> | null> {
+  return readObject(store, `/registry/configmaps/kube-system/${name}`);
 }
 
 async function readObject(store: Reader, key: string): Promise<ApiObject | null> {
@@ -85,7 +110,11 @@ function trim(object: ObjectLike<{ spec: Partial<PodSpec & DeploymentSpec & Cron
       name === selectedNodeAnnotation || name === provisionerAnnotation || /^trivet(\.local)?\//.test(name),
   );
   const images = (containers: readonly Container[] = []) =>
-    containers.map(({ name, image }) => ({ name, image }));
+    containers.map(({ name, image, ports }) => ({
+      name,
+      image,
+      ports: ports?.filter((one) => one.hostPort),
+    }));
   const ofPod = () => ({
     nodeName: spec.nodeName,
     nodeSelector: spec.nodeSelector,

@@ -21,6 +21,10 @@ export const volumes = {
       delaySeconds: 300,
       help: "A provisioner has made no volume for a PVC. Read the PVC's events, and check the driver's pods.",
     },
+    VolumeFilling: {
+      staff: 'The storage of the application is nearly full. Call your support.',
+      help: 'A PVC is at least 85% full, and critical from 98% on. Delete files in it, or [enlarge it](volumes.md#sizes).',
+    },
     UnclaimedData: {
       command: 'trivet volumes',
       help: 'A node has data that no PVC uses. [Bring it back or erase it](volumes.md#the-trash).',

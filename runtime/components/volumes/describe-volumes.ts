@@ -1,7 +1,7 @@
 /** Describes claims and volumes for `trivet volumes` and for the dashboard. Pure. */
 
 import type { NodeStatus } from '../../admin/protocol.ts';
-import type { ApiObject, VolumeObject } from '../../kubernetes/api/objects/object-bytes.ts';
+import type { ApiObject, ClaimObject, VolumeObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { nanosOf } from '../../kubernetes/api/quantities.ts';
 import type { Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { keyOf, resources } from '../../kubernetes/client/object-ref.ts';
@@ -23,6 +23,7 @@ import type { VolumeStats } from '../../kubernetes/node/stats/storage-use.ts';
 import { ownerOf } from '../problems/application-problems.ts';
 import type { Rights } from '../site-copy/rights.ts';
 import type { State } from '../site-copy/state.ts';
+import type { Measured } from './volume-room.ts';
 import type { CopyView, VolumeView } from './volume-view.ts';
 
 /** The part of a node's page `stats/summary` that has the use of volumes. */
@@ -57,7 +58,7 @@ export function describeVolumes(rights: Rights, members: Members): readonly Volu
       name: metadata.name ?? '',
       volume: volume?.metadata.name ?? '',
       node: nodeOf(volume) ?? pods[0]?.spec?.nodeName ?? metadata.annotations?.[selectedNodeAnnotation] ?? '',
-      sizeBytes: bytesOf(status?.capacity?.storage ?? spec?.resources?.requests?.storage),
+      sizeBytes: sizeOf(claim),
       storageClass: spec?.storageClassName ?? '',
       users: [...new Set(pods.map((pod) => ownerOf(pod).name))],
       ...(status?.phase === 'Bound' || (volume && isLost(volume))
@@ -70,10 +71,14 @@ export function describeVolumes(rights: Rights, members: Members): readonly Volu
   return [...claimed, ...others.map((volume) => describeUnclaimed(volume, members))];
 }
 
-/** Reads the used bytes of claims, by `NAMESPACE/NAME`, from the nodes' pages `stats/summary`. */
-export function usedBytesIn(summaries: readonly (VolumeSummary | null)[]): ReadonlyMap<string, number> {
+export function sizeOf({ spec, status }: ClaimObject): number {
+  return bytesOf(status?.capacity?.storage ?? spec?.resources?.requests?.storage);
+}
+
+/** Reads the use of claims, by `NAMESPACE/NAME`, from the nodes' pages `stats/summary`. */
+export function measurementsIn(summaries: readonly (VolumeSummary | null)[]): ReadonlyMap<string, Measured> {
   const all = summaries.flatMap((page) => page?.pods ?? []).flatMap((pod) => pod.volume ?? []);
-  return new Map(all.map((one) => [keyOf({ metadata: one.pvcRef ?? {} }), one.usedBytes]));
+  return new Map(all.map((one) => [keyOf({ metadata: one.pvcRef ?? {} }), one]));
 }
 
 function claimsOf({ metadata, spec }: Pod): readonly string[] {

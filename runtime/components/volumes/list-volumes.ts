@@ -6,12 +6,15 @@ import type { ComponentContext } from '../component.ts';
 import { readText } from '../site-copy/read-text.ts';
 import { Rights, readSiteCopy } from '../site-copy/rights.ts';
 import { maxObjects } from '../site-copy/stored-objects.ts';
-import { describeVolumes, usedBytesIn } from './describe-volumes.ts';
+import { describeVolumes, measurementsIn } from './describe-volumes.ts';
+import { roomOf } from './volume-room.ts';
 import type { VolumeView } from './volume-view.ts';
 
 export interface ListedVolume extends VolumeView {
   /** Null if no pod has mounted it, or if its node does not answer. */
   readonly usedBytes: number | null;
+  /** Set if its disk has less room than its size leaves. */
+  readonly diskFreeBytes?: number;
 }
 
 export interface VolumesAnswer {
@@ -38,9 +41,17 @@ export async function listVolumes(services: Services): Promise<VolumesAnswer> {
       .then(JSON.parse)
       .catch(() => null),
   );
-  const used = usedBytesIn(await Promise.all(summaries));
+  const used = measurementsIn(await Promise.all(summaries));
   return {
-    volumes: volumes.map((one) => ({ ...one, usedBytes: used.get(`${one.namespace}/${one.name}`) ?? null })),
+    volumes: volumes.map((one) => {
+      const measured = used.get(`${one.namespace}/${one.name}`);
+      const room = measured && roomOf(measured, one.sizeBytes);
+      return {
+        ...one,
+        usedBytes: room?.usedBytes ?? null,
+        ...(room?.isOfDisk && { diskFreeBytes: room.freeBytes }),
+      };
+    }),
     warnings,
   };
 }

@@ -2,7 +2,7 @@
 
 import path from 'node:path';
 import { askHelper } from '../../base/helper.ts';
-import { problemOf, thisNode } from '../../base/problems/problem.ts';
+import { type Problem, problemOf, thisNode } from '../../base/problems/problem.ts';
 import { repeat } from '../../base/repeat.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
@@ -14,10 +14,12 @@ import { mayOffer } from './disks/await-offers.ts';
 import { diskCalls, offerCalls } from './disks/calls.ts';
 import type { DiskNode } from './disks/disk-node.ts';
 import { DiskKeeper } from './disks/keep-disks.ts';
+import type { fillingFinder } from './filling-volumes.ts';
 import { methods } from './methods.ts';
 import { noticeReleased } from './released-volumes.ts';
 
 const roundMilliseconds = 2_000;
+const fillingMilliseconds = 30_000;
 
 export function start(context: ComponentContext): RunningComponent {
   const { runningNode, nodeName, client, clock } = context;
@@ -35,11 +37,15 @@ export function start(context: ComponentContext): RunningComponent {
     const { podsDirectory, trashDays } = node();
     await Promise.all(mountedDisks(podsDirectory).map(({ top }) => keepTrash(top, trashDays)));
   });
+  const filling = watchFilling(context);
   const requests = () => import('./disks/requests.ts');
   const orders = () => import('./disks/disk-requests.ts');
   return {
     calls: { ...keeper.calls, ...offerCalls.serve({ 'volumes.mayOffer': async () => mayOffer(context) }) },
-    problems: () => keeper.warnings().map((text) => problemOf('UnclaimedData', thisNode, text)),
+    problems: () => [
+      ...keeper.warnings().map((text) => problemOf('UnclaimedData', thisNode, text)),
+      ...filling(),
+    ],
     clusterProblems: async () => {
       const { items } = await client.list({ ...resources.persistentVolumes, namespace: '' });
       const ofDrivers = (await hasDrivers(client))
@@ -58,6 +64,24 @@ export function start(context: ComponentContext): RunningComponent {
       'disks.unlock': async (params) => (await orders()).orderUnlocking(node(), params),
     }),
   };
+}
+
+/** The code is loaded when a pod with a PVC first runs here. */
+function watchFilling(context: ComponentContext): () => readonly Problem[] {
+  const { runningNode, store, clock } = context;
+  let find: ReturnType<typeof fillingFinder> | undefined;
+  let problems: readonly Problem[] = [];
+  const failure = 'the use of the volumes could not be measured';
+  void repeat({ ...context, everyMilliseconds: fillingMilliseconds, waitsFirst: true, failure }, async () => {
+    const sources = runningNode()?.stats();
+    const volumes = sources?.records.running().flatMap(({ pod }) => pod.spec?.volumes ?? []);
+    if (!sources || !volumes?.some((one) => one.persistentVolumeClaim)) problems = [];
+    else {
+      find ??= (await import('./filling-volumes.ts')).fillingFinder(store, clock);
+      problems = await find(sources);
+    }
+  });
+  return () => problems;
 }
 
 async function hasDrivers(client: ApiClient): Promise<boolean> {

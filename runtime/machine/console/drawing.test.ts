@@ -35,6 +35,7 @@ class Terminal {
     else if (token.endsWith('H'))
       [this.#row, this.#column] = [Math.max(1, first) - 1, Math.max(1, second) - 1];
     else if (token.endsWith('K')) this.rows[this.#row] = this.rows[this.#row]!.slice(0, this.#column);
+    else if (token.endsWith('m')) return;
     else if (token.endsWith('r')) {
       this.#margins = [Math.max(1, first) - 1, (second || this.rows.length) - 1];
       [this.#row, this.#column] = [0, 0];
@@ -64,7 +65,7 @@ for (const rows of [25, 30, 48])
     const terminal = new Terminal(rows);
     for (let i = 0; i < 100; i += 1) terminal.write(`boot ${i}\n`);
     const height = screenSizeOn(size).rows;
-    t.ok(height >= 17 && height <= 24);
+    t.ok(height >= 17 && height <= 32);
     terminal.write(drawOnTerminal(['name: a', 'role: none'], null, size));
     t.same(terminal.rows.slice(0, 3), ['name: a', 'role: none', '']);
     t.match(terminal.rows[height], /^-{80}$/);

@@ -4,10 +4,11 @@
  * no screen: changed entries are written as ordinary lines. Pure.
  */
 import { labelColumns, type ScreenSize } from './screen.ts';
+import { working } from './summary.ts';
 
 /** The largest size of the screen. On a small terminal, `screenSizeOn` makes the screen smaller. */
 const maxColumns = 80;
-const maxRows = 24;
+const maxRows = 32;
 /**
  * The rows reserved below the screen for the separating line and the messages. They are reserved only if the
  * terminal has more rows than this.
@@ -46,12 +47,17 @@ export function drawOnTerminal(
     const line = lines[row] ?? '';
     return before !== null && line === (before[row] ?? '')
       ? ''
-      : `${sequence}${row + 1};1H${sequence}K${line}`;
+      : `${sequence}${row + 1};1H${sequence}K${row === 0 ? highlighted(line) : line}`;
   }).join('');
   if (before !== null) return written === '' ? '' : `${saveCursor}${written}${restoreCursor}`;
   const rule = `${sequence}${rows + 1};1H${sequence}K${'-'.repeat(columns)}`;
   const below = `${sequence}${rows + 2};${terminal.rows}r${sequence}${terminal.rows};1H`;
   return `${written}${rule}${below}`;
+}
+
+/** The headline can be told from across a room: black on green, or on yellow. */
+function highlighted(line: string): string {
+  return `${sequence}30;${line === working ? 42 : 43}m${sequence}K${line}${sequence}0m`;
 }
 
 /** Returns the text that lets messages scroll over the whole terminal again, and marks the status as old. */
@@ -68,7 +74,7 @@ export function leaveTerminal(terminal: ScreenSize): string {
 export function drawAsLines(lines: readonly string[], before: readonly string[] | null): string {
   const known = new Set(before);
   const news = lines.flatMap((line, i) => {
-    if (known.has(line)) return [];
+    if (known.has(line) || line === '') return [];
     // If one line of an entry is new, write the whole entry.
     const start = startOf(lines, i);
     return lines.slice(start, endOf(lines, i));
@@ -82,9 +88,9 @@ export function drawAsLines(lines: readonly string[], before: readonly string[] 
     .join('');
 }
 
-/** The label of a line with its padding; blank for the second and later lines of an entry. */
+/** The label of a line with its padding; blank for the headline, and for the later lines of an entry. */
 function labelOf(line: string): string {
-  return line.slice(0, labelColumns);
+  return /^[a-z ]+:/.test(line) ? line.slice(0, labelColumns) : '';
 }
 
 /** The index of the first line of the entry that contains this line. Only the first line has a label. */

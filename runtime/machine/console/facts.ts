@@ -1,7 +1,8 @@
 /** The facts that the status screen shows. */
 import type { ClusterStatus, EnrolmentAnswer } from '../../admin/protocol.ts';
+import type { Observation } from './summary.ts';
 
-export interface ConsoleFacts {
+export interface ConsoleFacts extends Pick<Observation, 'site' | 'uplink'> {
   /** The machine's host name, which is shown until the agent answers for the first time. */
   readonly hostName: string;
   readonly addresses: readonly InterfaceAddress[];

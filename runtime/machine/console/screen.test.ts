@@ -1,5 +1,7 @@
 import t from 'tap';
 import type { ClusterStatus, NodeStatus } from '../../admin/protocol.ts';
+import { problemOf } from '../../base/problems/problem.ts';
+import { warnedOf } from '../../base/problems/sentences.ts';
 import { fc } from '../../testing/fast-check.ts';
 import { type ConsoleFacts, usableAddresses } from './facts.ts';
 import { renderScreen } from './screen.ts';
@@ -52,14 +54,28 @@ const facts: ConsoleFacts = {
   status: member,
   enrolment: { closed: null, vouchers: false, admitted: 3, applicants: [] },
   silence: null,
+  uplink: 'connected',
+  site: {
+    application: 'running',
+    needsLostMachine: false,
+    addresses: ['http://192.0.2.11:8080'],
+    backup: { time: '2026-03-01 03:00 (Europe/Oslo)' },
+    pageUrl: 'http://192.0.2.11:7080',
+  },
 };
 const withStatus = (change: Partial<ClusterStatus>): ConsoleFacts => ({
   ...facts,
   status: { ...member, ...change },
 });
 
-t.test('renderScreen shows the name, address, cluster, role and health of a member', async (t) => {
+t.test('renderScreen begins with the summary, and then describes the machine', async (t) => {
   t.same(renderScreen(facts, size), [
+    'Working',
+    'app:       running, http://192.0.2.11:8080',
+    'uplink:    connected to the router',
+    'backup:    2026-03-01 03:00 (Europe/Oslo)',
+    'phone:     http://192.0.2.11:7080',
+    '',
     'system:    Trivet 0.1.0 (cloud-x86_64), slot a, good, development keys',
     'name:      trivet-a (a)',
     'key:       9698986e01e0bf6c 9698986e01e0bf6c 9698986e01e0bf6c 9698986e01e0bf6c',
@@ -72,6 +88,24 @@ t.test('renderScreen shows the name, address, cluster, role and health of a memb
     'nodes:     2 of 3 online',
     'enrolment: open, 3 admitted',
   ]);
+});
+
+t.test('renderScreen calls a single machine unhealthy only if it is meant to have others', async (t) => {
+  const alone = { highAvailability: false, reason: 'Add 2 more.', nodes: [node('a', 'voter')] };
+  const screenOf = (expectedNodes: number) =>
+    renderScreen(withStatus({ ...alone, expectedNodes }), size).join('\n');
+  t.notMatch(screenOf(1), /not highly available|Add 2 more/);
+  t.match(screenOf(3), 'not highly available\nreason:    Add 2 more.');
+});
+
+t.test('renderScreen leaves out what a warning quotes from a Secret', async (t) => {
+  const problem = problemOf('ManifestNotApplied', 'Secret a/b', {
+    title: 'Bad: hidden',
+    redactedTitle: 'Refused.',
+  });
+  const screen = renderScreen(withStatus(warnedOf([problem])), size).join('\n');
+  t.match(screen, /\(Code: ManifestNotApplied\).*warning: +Refused/s);
+  t.notMatch(screen, 'hidden');
 });
 
 t.test('renderScreen says why a machine is not a member', async (t) => {
@@ -113,8 +147,9 @@ t.test('renderScreen says when the agent stopped answering, and whether it has e
     'agent:     has not answered since 2026-11-22 03:04:05 UTC (it does not run).',
     '           There was no answer before.',
   ]);
-  t.equal(never[1], 'name:      trivet-9698986e');
+  t.ok(never.includes('name:      trivet-9698986e'));
   const lines = renderScreen({ ...facts, silence }, size).join('\n');
+  t.match(lines, /^The system is starting, or does not answer\.\nto do: {5}Wait/);
   t.match(lines, /Below is its last answer\.\ncluster: {3}shop/);
 });
 
@@ -138,7 +173,7 @@ t.test('renderScreen shows enrolment, updates, warnings, and the reason for poor
         ],
       },
     },
-    { columns: 200, rows: 24 },
+    { columns: 200, rows: 32 },
   );
   for (const line of [
     'reason:    A node is off: switch it on.',
@@ -173,12 +208,12 @@ t.test('renderScreen writes only printable characters and keeps to its size, for
     size,
   );
   t.equal(many.length, 24);
-  t.match(many.at(-1), /^ {11}\.\.\. 28 more lines: trivet status$/);
+  t.match(many.at(-1), /^ {11}\.\.\. 34 more lines: trivet status$/);
   const long = renderScreen(
     withStatus({ self: { ...member.self, name: 'n'.repeat(63), id: 'f'.repeat(16) } }),
     size,
   );
-  t.same(long.slice(1, 3), [`name:      ${'n'.repeat(63)}`, `           (${'f'.repeat(16)})`]);
+  t.same(long.slice(7, 9), [`name:      ${'n'.repeat(63)}`, `           (${'f'.repeat(16)})`]);
 });
 
 t.test('usableAddresses leaves out loopback addresses, and puts link-local ones last', async (t) => {

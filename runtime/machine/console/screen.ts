@@ -1,10 +1,12 @@
 /**
- * Writes the status screen as plain lines: the machine's name and addresses, its cluster, its health, and
- * what it waits for. Important entries come first, because lines that do not fit are left out at the end.
- * Pure.
+ * Writes the status screen as plain lines: first the summary for the people at the site, then the machine's
+ * name, addresses and cluster for operators. Important entries come first, because lines that do not fit are
+ * left out at the end. Pure.
  */
 import type { ClusterStatus, EnrolmentAnswer, SystemStatus } from '../../admin/protocol.ts';
+import { redactProblem, sentencesOf } from '../../base/problems/problem.ts';
 import type { ConsoleFacts } from './facts.ts';
+import { summarize } from './summary.ts';
 
 export interface ScreenSize {
   readonly columns: number;
@@ -16,13 +18,35 @@ export const labelColumns = 11;
 
 /** Returns at most `rows` lines of at most `columns` printable ASCII characters. */
 export function renderScreen(facts: ConsoleFacts, { columns, rows }: ScreenSize): string[] {
-  const lines = entriesOf(facts).flatMap(([label, text]) => wrapEntry(label, plain(text), columns));
+  const lines = [...summaryEntries(facts), ['', ''] as const, ...entriesOf(facts)].flatMap(([label, text]) =>
+    wrapEntry(label, plain(text), columns),
+  );
   if (lines.length <= rows) return lines;
   const left = `${' '.repeat(labelColumns)}... ${lines.length - rows + 1} more lines: trivet status`;
   return [...lines.slice(0, rows - 1), left.slice(0, columns)];
 }
 
+/** An entry without a label begins in the first column. */
 type Entry = readonly [label: string, text: string];
+
+/** The last answer of a silent agent says nothing about the present. */
+function summaryEntries({ status, silence, site, uplink: link }: ConsoleFacts): Entry[] {
+  const present = silence === null ? status : null;
+  const { headline, advice, code, application, uplink, backup } = summarize({
+    status: present,
+    site,
+    uplink: link,
+  });
+  const entries: Entry[] = [
+    ['', headline],
+    ['to do', advice && `${advice}${code && ` (Code: ${code})`}`],
+    ['app', application ? [application.state, ...application.addresses].filter(Boolean).join(', ') : ''],
+    ['uplink', uplink],
+    ['backup', backup ?? ''],
+    ['phone', (present && site?.pageUrl) ?? ''],
+  ];
+  return entries.filter(([, text]) => text !== '');
+}
 
 function entriesOf(facts: ConsoleFacts): Entry[] {
   const { status, silence, hostName } = facts;
@@ -46,21 +70,30 @@ function describeSilence(
 }
 
 function clusterEntries(status: ClusterStatus, enrolment: EnrolmentAnswer | null): Entry[] {
-  const { clusterName, clusterId, nodes, highAvailability, survives, reason, warnings, system } = status;
+  const { clusterName, clusterId, nodes, reason, warnings, problems = [], system } = status;
   const isIn = status.self.state === 'member';
-  const survival = `survives the loss of ${survives} node${survives === 1 ? '' : 's'}`;
+  const isAlone = isIn && nodes.length === 1 && status.leader !== null && (status.expectedNodes ?? 1) === 1;
+  // Passers-by can read the screen, and some problems quote the values of a Secret.
+  const redacted = new Map(problems.map((one) => [sentencesOf(one), sentencesOf(redactProblem(one))]));
   const online = nodes.filter((node) => node.online).length;
   return [
     ['cluster', `${clusterName}${clusterId === null ? '' : ` (${clusterId})`}`],
     ['role', describeRole(status)],
-    ['health', highAvailability ? `highly available, ${survival}` : 'not highly available'],
-    ...(reason === null ? [] : [[isIn ? 'reason' : 'waits for', reason] as const]),
+    ['health', isAlone ? 'a single machine, as intended' : describeAvailability(status)],
+    ...(reason === null || (isAlone && !status.refusal)
+      ? []
+      : [[isIn ? 'reason' : 'waits for', reason] as const]),
     ...(isIn ? [['nodes', `${online} of ${nodes.length} online`] as const] : []),
     ...(enrolment === null ? [] : [['enrolment', describeEnrolment(enrolment)] as const]),
     ...(system?.lastUpdate ? [['update', system.lastUpdate.message] as const] : []),
     ...(system?.problem ? [['problem', system.problem] as const] : []),
-    ...warnings.map((warning) => ['warning', warning] as const),
+    ...warnings.map((warning) => ['warning', redacted.get(warning) ?? warning] as const),
   ];
+}
+
+function describeAvailability({ highAvailability, survives }: ClusterStatus): string {
+  const survival = `survives the loss of ${survives} node${survives === 1 ? '' : 's'}`;
+  return highAvailability ? `highly available, ${survival}` : 'not highly available';
 }
 
 const trials = {
@@ -124,7 +157,8 @@ function plain(text: string): string {
 
 /** Wraps the text between words. A word that is longer than a line is split. */
 function wrapEntry(label: string, text: string, columns: number): string[] {
-  const width = Math.max(1, columns - labelColumns);
+  const indent = label === '' ? 0 : labelColumns;
+  const width = Math.max(1, columns - indent);
   const lines: string[] = [];
   let line = '';
   for (let word of text.split(' ')) {
@@ -136,6 +170,6 @@ function wrapEntry(label: string, text: string, columns: number): string[] {
     line = line === '' ? word : `${line} ${word}`;
   }
   return [...lines, line].map((each, i) =>
-    `${(i === 0 ? `${label}:` : '').padEnd(labelColumns)}${each}`.slice(0, columns).trimEnd(),
+    `${(i === 0 && label !== '' ? `${label}:` : '').padEnd(indent)}${each}`.slice(0, columns).trimEnd(),
   );
 }

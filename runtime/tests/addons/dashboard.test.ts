@@ -143,7 +143,7 @@ t.test('a user sees only what RBAC allows, also after a restart without a quorum
   t.equal(issued.fingerprint, fingerprint);
   const session = await signIn(issued);
   const { text } = await ask('GET /api/site', session);
-  t.match(text, /"hasQuorum":false.*"machines":null.*"name":"till".*"volumes":\[\]/);
+  t.match(text, /"backup":"off".*"hasQuorum":false.*"machines":null.*"name":"till".*"volumes":\[\]/);
   t.notMatch(text, /office|payroll/);
   const [own, foreign] = ['kind=Pod&namespace=shop&name=till', 'kind=Pod&namespace=office&name=payroll'];
   t.match((await ask(`GET /api/application?${own}`, session)).text, '"events":null');
@@ -156,6 +156,10 @@ t.test('a user sees only what RBAC allows, also after a restart without a quorum
   await client.remove(refIn(resources.roleBindings, reader));
   state.passed += 1000;
   t.notMatch((await ask('GET /api/site', session)).text, 'till');
+});
+
+t.test('a link says whether its user has no rights', async (t) => {
+  t.same([(await links({ user: 'alise' })).hasNoRights, (await links()).hasNoRights], [true, undefined]);
 });
 
 t.test('a missing Secret is reported, and is used when it exists', async (t) => {

@@ -32,7 +32,7 @@ t.test('trivet console shows the state of the machine, even without its agent', 
     'the console with --patience has written its first lines',
     async () => readFileSync(patient, 'utf8') || null,
   );
-  t.match(text, /^status \| system:/);
+  t.match(text, /^status \| [A-Z].*\nstatus \| to do:/);
   t.notMatch(text, 'has not answered', 'the console with --patience has waited for the agent');
   const { self } = await node!.status();
   const once = spawnSync(process.execPath, [...words, '--once'], { encoding: 'utf8' });

@@ -3,7 +3,12 @@
 import { isInRange } from '../../../../runtime/base/ip-address.ts';
 import { standardPorts } from '../../../../runtime/components/ingress/declaration.ts';
 import type { Gateway, HttpRoute } from '../../../../runtime/components/ingress-api/gateway-api.ts';
-import { balancedAddressesOf, type Page, pagesOf } from '../../../../runtime/components/ingress-api/pages.ts';
+import {
+  balancedAddressesOf,
+  type Page,
+  pageOfRoute,
+  pagesOf,
+} from '../../../../runtime/components/ingress-api/pages.ts';
 import {
   hasEnded,
   idOf,
@@ -138,20 +143,8 @@ function ofPage(
 }
 
 function ofRoute(route: HttpRoute, gateways: readonly Gateway[]): readonly Entrance[] {
-  const [parent] = route.spec?.parentRefs ?? [];
-  const namespace = parent?.namespace || route.metadata.namespace;
-  const gateway = gateways.find(
-    ({ metadata }) => metadata.namespace === namespace && metadata.name === (parent?.name ?? ''),
-  );
-  const listeners = (gateway?.spec?.listeners ?? []).filter(({ name }) =>
-    ['', name].includes(parent?.sectionName ?? ''),
-  );
-  const listener = listeners.find(({ protocol }) => protocol === 'HTTPS') ?? listeners[0];
-  const scheme = listener?.protocol === 'HTTPS' ? 'https' : 'http';
-  const host = route.spec?.hostnames?.[0] || (listener?.hostname ?? '');
-  const path = /^\/[\w./~-]*/.exec(route.spec?.rules?.[0]?.matches?.[0]?.path?.value ?? '')?.[0] ?? '/';
-  const assigned = (gateway?.status?.addresses ?? []).map((one) => one.value);
-  return [ofPage(nameOf('HTTPRoute', route), { scheme, host, path }, assigned)];
+  const { page, assigned } = pageOfRoute(route, gateways);
+  return [ofPage(nameOf('HTTPRoute', route), page, assigned)];
 }
 
 function ofService(service: Service): readonly Entrance[] {

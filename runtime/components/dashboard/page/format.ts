@@ -2,7 +2,7 @@
 
 import type { State, Tone } from '../../site-copy/state.ts';
 import type { CopyView } from '../../volumes/volume-view.ts';
-import type { ApplicationName, Graph } from '../views.ts';
+import type { ApplicationName, Graph, SiteView } from '../views.ts';
 
 export function count(number: number, noun: string): string {
   return `${number}\u00a0${noun}${number === 1 ? '' : 's'}`;
@@ -35,6 +35,13 @@ export function age(time: string, now: number): string {
 
 export function clockTime(time: number | string): string {
   return new Date(time).toLocaleTimeString([], { hourCycle: 'h23' });
+}
+
+export function backupText(backup: NonNullable<SiteView['backup']>, now: number): string {
+  if (typeof backup === 'string')
+    return backup === 'off' ? 'none, because backups are not set up' : 'none yet';
+  const time = new Date(backup).toLocaleString([], { dateStyle: 'medium', timeStyle: 'short' });
+  return `${time} (${duration((now - backup) / 1000)} ago)`;
 }
 
 /** Joins the facts that are present. */

@@ -17,7 +17,7 @@ export function verdictOf(site: SiteView, isSilent: boolean): Verdict {
     return say(
       'warning',
       `No answer from ${node}`,
-      'Check your network and that machine’s power, or get a link from another machine.',
+      `Check your network and that machine’s power${otherWays(site)}.`,
     );
   if (!site.hasQuorum)
     return say(
@@ -42,6 +42,15 @@ export function verdictOf(site: SiteView, isSilent: boolean): Verdict {
   const troubled = [...(site.machines ?? []), ...applications, ...site.volumes].filter(isTroubled);
   const examples = troubled.slice(0, 3).map(({ name, state }) => `${name}: ${state.text.toLowerCase()}.`);
   if (troubled.length > 0) return say('warning', 'Worth a look', examples.join(' '));
+  // A DaemonSet wants no pod if no machine matches, and nobody has stopped it.
+  const stopped = applications.filter(({ kind, state }) => state.text === 'Stopped' && kind !== 'DaemonSet');
+  const names = stopped.slice(0, 3).map(({ name }) => name);
+  if (stopped.length > 0)
+    return say(
+      'neutral',
+      `${count(stopped.length, 'application')} ${stopped.length === 1 ? 'is' : 'are'} stopped`,
+      `Apart from ${names.join(', ')}${stopped.length > names.length ? ' and others' : ''}, all is well.`,
+    );
   if (site.isRestricted && applications.length === 0)
     return say(
       'neutral',
@@ -57,4 +66,12 @@ export function verdictOf(site: SiteView, isSilent: boolean): Verdict {
     'All is well',
     survives ? `This site would survive the loss of ${count(survives, 'machine')}${except}.` : effect,
   );
+}
+
+/** A session works only on the node that has begun it. */
+function otherWays({ node, machines }: SiteView): string {
+  const others = machines?.filter(({ name, isOnline }) => name !== node && isOnline).slice(0, 3);
+  if (others?.length === 0 && machines?.length === 1) return '';
+  const named = others?.map(({ name, address }) => `${name} at ${address}`).join(', ');
+  return `, or get a link from another machine${named ? `: ${named}` : ''}`;
 }

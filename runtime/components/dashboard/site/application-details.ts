@@ -1,24 +1,37 @@
 /** Describes the pods and events of one application. Pure. */
+
+import { explainOwner } from '../../../kubernetes/api/list-managers.ts';
 import { sumInNanos } from '../../../kubernetes/api/quantities.ts';
 import type { Event, Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import type { PodMetrics } from '../../../kubernetes/api/schemas/generated/types/metrics-v1beta1.ts';
+import { partOfLabel } from '../../manifest-labels.ts';
+import { fleetInventory, imageInventory, inventoryOf, setIdOf } from '../../manifests/apply/inventory.ts';
 import { isReady } from '../../problems/application-problems.ts';
+import { explainContainer } from '../../problems/explain-pod.ts';
 import type { State } from '../../site-copy/state.ts';
-import type { ApplicationDetails, EventView, PodView, Usage } from '../views.ts';
+import type { ApplicationDetails, ContainerView, EventView, PodView, Usage } from '../views.ts';
 import { type Application, restartsOf } from './applications.ts';
 
 const maxEvents = 30;
 const maxMessageCharacters = 1_000;
 
-/** @param metrics the items of a PodMetricsList */
+/**
+ * @param metrics the items of a PodMetricsList
+ * @param sources the names of the site's sources of manifests
+ */
 export function describeDetails(
   application: Application,
   events: readonly Event[] | null,
   metrics: readonly PodMetrics[],
+  sources: readonly string[],
 ): ApplicationDetails {
   const usages = new Map(metrics.map((item) => [item.metadata?.name ?? '', usageOf(item)]));
+  const inventory = [imageInventory, fleetInventory, ...sources.map(inventoryOf)].find(
+    (name) => application.labels[partOfLabel] === setIdOf(name),
+  );
   return {
     labels: application.labels,
+    owner: inventory && application.kind !== 'Job' ? explainOwner(inventory) : '',
     pods: application.pods.map((pod) => describePod(pod, usages.get(pod.metadata.name ?? '') ?? null)),
     events: events && eventsOf(application, events),
   };
@@ -38,9 +51,20 @@ function describePod(pod: Pod, usage: Usage | null): PodView {
     node: nodeName,
     restarts: restartsOf(pod),
     created: pod.metadata?.creationTimestamp ?? '',
-    containers: [...containers, ...initContainers].map(({ name = '', image = '' }) => ({ name, image })),
+    containers: [...containers, ...initContainers].map(({ name = '', image = '' }) => ({
+      name,
+      image,
+      ...failureOf(pod, name),
+    })),
     usage,
   };
+}
+
+function failureOf({ metadata, status = {} }: Pod, name: string): Pick<ContainerView, 'failure'> {
+  const all = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
+  const container = all.find((one) => one.name === name && !one.ready);
+  const cause = container && explainContainer(metadata?.name ?? '', container, status.phase);
+  return cause?.hasFailed ? { failure: cause.advice } : {};
 }
 
 function stateOf(pod: Pod): State {

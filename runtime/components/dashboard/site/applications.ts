@@ -3,8 +3,10 @@
 import type { ObjectMetadata, Typed } from '../../../kubernetes/api/objects/object-bytes.ts';
 import type { CronJob, Job } from '../../../kubernetes/api/schemas/generated/types/api-batch-v1.ts';
 import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import { isStopped } from '../../../kubernetes/api/service-commands.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { hasEnded, idOf, isReady, ownerOf } from '../../problems/application-problems.ts';
+import { type Circumstances, observeWorkloads } from '../../problems/observed-workloads.ts';
 import { rolloutOfDeployment } from '../../problems/rollout-state.ts';
 import type { Rights } from '../../site-copy/rights.ts';
 import type { State } from '../../site-copy/state.ts';
@@ -21,21 +23,36 @@ const finished: State = { tone: 'neutral', text: 'Finished' };
 const failed: State = { tone: 'warning', text: 'Failed' };
 const stuck: State = { tone: 'warning', text: 'Rollout stuck' };
 const running: State = { tone: 'good', text: 'Running' };
+const stopped: State = { tone: 'neutral', text: 'Stopped' };
 
-export function listApplications(rights: Rights): readonly Application[] {
-  const jobs = rights.list(resources.jobs);
+/** Returns the workloads that the user may list. */
+export function readWorkloads(rights: Rights, circumstances: Circumstances) {
+  const all = {
+    deployments: rights.list(resources.deployments),
+    statefulSets: rights.list(resources.statefulSets),
+    daemonSets: rights.list(resources.daemonSets),
+    cronJobs: rights.list(resources.cronJobs),
+    jobs: rights.list(resources.jobs),
+    pods: rights.list(resources.pods),
+  };
+  return observeWorkloads(all, circumstances);
+}
+
+export function listApplications(workloads: ReturnType<typeof readWorkloads>): readonly Application[] {
+  const { deployments, statefulSets, daemonSets, cronJobs, jobs, pods: allPods } = workloads;
   const scheduled = jobs.filter(({ metadata }) => ownerOf({ metadata }).kind === 'CronJob');
   const cronJobOf = new Map(
     scheduled.map(({ metadata }) => [idOf(nameOf('Job', metadata)), ownerOf({ metadata })]),
   );
   const topOwner = (pod: Pod) => cronJobOf.get(idOf(ownerOf(pod))) ?? ownerOf(pod);
-  const podsOf = Map.groupBy(rights.list(resources.pods), (pod) => idOf(topOwner(pod)));
+  const podsOf = Map.groupBy(allPods, (pod) => idOf(topOwner(pod)));
   const all = new Map<string, Application>();
   const add = (kind: string, metadata: ObjectMetadata, health: Health): void => {
     const name = nameOf(kind, metadata);
     all.set(idOf(name), {
       ...name,
       ...health,
+      ...(isStopped({ metadata }) && health.state.tone === 'critical' && { state: stopped }),
       labels: metadata.labels ?? {},
       pods: podsOf.get(idOf(name)) ?? [],
     });
@@ -46,19 +63,18 @@ export function listApplications(rights: Rights): readonly Application[] {
     const { kind, name } = topOwner(first);
     add(kind, { ...first.metadata, name }, healthOfPods(pods));
   }
-  for (const set of rights.list(resources.deployments)) {
+  for (const set of deployments) {
     const health = counted(set.spec?.replicas ?? 1, set.status?.readyReplicas);
     const isStuck = health.state === running && rolloutOfDeployment(set) === 'failed';
     add('Deployment', set.metadata, isStuck ? { ...health, state: stuck } : health);
   }
-  for (const { metadata, spec, status } of rights.list(resources.statefulSets))
+  for (const { metadata, spec, status } of statefulSets)
     add('StatefulSet', metadata, counted(spec?.replicas ?? 1, status?.readyReplicas));
-  for (const { metadata, status } of rights.list(resources.daemonSets))
+  for (const { metadata, status } of daemonSets)
     add('DaemonSet', metadata, counted(status?.desiredNumberScheduled, status?.numberReady));
   for (const job of jobs)
     if (!cronJobOf.has(idOf(nameOf('Job', job.metadata)))) add('Job', job.metadata, healthOfJob(job));
-  for (const cronJob of rights.list(resources.cronJobs))
-    add('CronJob', cronJob.metadata, healthOfCronJob(cronJob));
+  for (const cronJob of cronJobs) add('CronJob', cronJob.metadata, healthOfCronJob(cronJob));
   return [...all.values()];
 }
 
@@ -77,7 +93,7 @@ function nameOf(kind: string, { namespace = '', name = '' }: ObjectMetadata): Ap
 }
 
 function counted(wanted = 0, ready = 0): Health {
-  if (wanted === 0) return { state: { tone: 'neutral', text: 'Stopped' }, summary: 'no pods wanted' };
+  if (wanted === 0) return { state: stopped, summary: 'no pods wanted' };
   const summary = `${ready} of ${wanted} ready`;
   if (ready >= wanted) return { state: running, summary };
   return {

@@ -4,6 +4,7 @@ import { warnedOf } from '../../../base/problems/sentences.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { allowMasters } from '../../../kubernetes/apiserver/authorization/authorizer.ts';
 import { masterUser } from '../../../kubernetes/client/open-context.ts';
+import { deployment, pod, restartedPod, service } from '../../problems/testing/shop.ts';
 import { Rights } from '../../site-copy/rights.ts';
 import { verdictOf } from '../page/verdict.ts';
 import { describeSite, withServer } from './describe-site.ts';
@@ -26,11 +27,16 @@ const reportOf = (index: number, ...warnings: string[]) =>
     warnings,
   }) as unknown as NodeReport;
 
-function siteOf(lists: Record<string, object[]>, others = [reportOf(1)], hasQuorum = true) {
+function siteOf(
+  lists: Record<string, object[]>,
+  others = [reportOf(1)],
+  hasQuorum = true,
+  own = reportOf(0),
+) {
   const keyed = (list: object[]) => new Map(list.map((one, index) => [String(index), one as ApiObject]));
   const objects = new Map(Object.entries(lists).map(([name, list]) => [name, keyed(list)]));
   const rights = new Rights(masterUser, { objects, authorizer: allowMasters });
-  return describeSite(rights, { own: reportOf(0), others, hasQuorum }, { now: 0, hasMonitoring: false });
+  return describeSite(rights, { own, others, hasQuorum }, { now: 0, hasMonitoring: false, backup: 'off' });
 }
 
 function named(name: string, kind?: string, owner?: string) {
@@ -48,7 +54,7 @@ t.test('describeSite groups pods under their topmost owner', async (t) => {
       named('a', 'ReplicaSet', 'web-abc'),
       named('b', 'Job', 'backup-1'),
       named('c', 'Database', 'db'),
-    ].map((pod) => ({ ...pod, ...ready })),
+    ].map((one) => ({ ...one, ...ready })),
   });
   t.same(
     applications.map(({ kind, name, state, nodes }) => `${kind} ${name} ${state.text} ${nodes}`),
@@ -109,6 +115,7 @@ t.test('describeSite links an application to the pages of its Ingresses', async 
       {
         ...named('one'),
         spec: { rules: ['shop.local', '*.test'].map((host) => ({ host, http: { paths } })) },
+        status,
       },
       { ...named('two'), spec: { tls: [{}], defaultBackend: backend }, status },
     ],
@@ -117,4 +124,40 @@ t.test('describeSite links an application to the pages of its Ingresses', async 
     applications.map(({ pages }) => pages),
     [['http://shop.local/api', 'https://192.0.2.200/'], []],
   );
+});
+
+const shop = { deployments: [deployment], pods: [pod], services: [service] };
+
+t.test('describeSite gives a published port, but no Ingress that nobody serves', async (t) => {
+  const ingresses = [
+    {
+      ...named('web'),
+      spec: { rules: [{ host: 'shop.local' }], defaultBackend: { service: { name: 'web' } } },
+    },
+  ];
+  t.same(siteOf({ ...shop, ingresses }).applications[0]?.pages, ['http://192.0.2.10:8080']);
+});
+
+t.test('the headline is not green between two crashes, or with a stopped application', async (t) => {
+  t.has(verdictOf(siteOf({ ...shop, pods: [restartedPod()] }), false), { tone: 'critical' });
+  const scaled = siteOf({ deployments: [{ ...deployment, spec: { replicas: 0 } }] });
+  t.same(verdictOf(scaled, false), {
+    tone: 'neutral',
+    title: '1\u00a0application is stopped',
+    text: 'Apart from web, all is well.',
+  });
+});
+
+t.test('an application is down as soon as its machine is offline', async (t) => {
+  const own = {
+    ...reportOf(0),
+    nodes: [...nodes, { ...nodes[1], name: 'node-1', online: false }],
+  } as NodeReport;
+  const site = siteOf(shop, [], true, own);
+  t.match(site.problems[0], { title: 'Deployment shop/web is down, because node-1 is offline.' });
+  t.match(verdictOf(site, false).text, /^1 of 1\sapplication is down/);
+});
+
+t.test('a page without an answer names the other machines', async (t) => {
+  t.match(verdictOf(siteOf({}), true).text, 'get a link from another machine: two at 192.0.2.11.');
 });

@@ -1,26 +1,25 @@
 /** Describes the site for one user: problems, machines, applications and volumes. Pure. */
 
-import { isIPv4 } from 'node:net';
 import type { ClusterStatus, NodeStatus } from '../../../admin/protocol.ts';
-import { delayOf, type Problem, problemOf } from '../../../base/problems/problem.ts';
+import { type Problem, problemOf } from '../../../base/problems/problem.ts';
 import type { Node } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { defaultPeerPort, parseEndpoint } from '../../../peers/address-book.ts';
 import { formatEndpoint } from '../../../peers/endpoint.ts';
 import { nodeAddresses } from '../../../peers/node-addresses.ts';
-import { ingressResources } from '../../ingress-api/classes.ts';
-import { balancedAddressesOf, pagesOf } from '../../ingress-api/pages.ts';
-import { isOfWorkload } from '../../problems/application-problems.ts';
+import { hasEnded, isOfWorkload, type Workloads } from '../../problems/application-problems.ts';
 import { causesFirst } from '../../problems/join-problems.ts';
+import { circumstancesOf } from '../../problems/observed-workloads.ts';
 import { findSinglePoints } from '../../problems/single-points.ts';
-import { asStarting, withApplications } from '../../problems/site-problems.ts';
+import { asStarting, mayBeStart, withApplications } from '../../problems/site-problems.ts';
 import { statusProblems } from '../../problems/status-problems.ts';
 import { nodeMetrics, type Rights } from '../../site-copy/rights.ts';
 import type { State } from '../../site-copy/state.ts';
 import { maxObjects } from '../../site-copy/stored-objects.ts';
+import { findAddresses } from '../../summary/addresses.ts';
 import { describeVolumes } from '../../volumes/describe-volumes.ts';
 import type { MachineView, SiteView } from '../views.ts';
-import { type Application, describeApplication, listApplications } from './applications.ts';
+import { describeApplication, listApplications, readWorkloads } from './applications.ts';
 import type { Reports } from './observer.ts';
 
 /** Further pages of an application get no link. */
@@ -29,13 +28,18 @@ const maxLinks = 4;
 export function describeSite(
   rights: Rights,
   reports: Reports,
-  more: Pick<SiteView, 'now' | 'hasMonitoring'>,
+  more: Pick<SiteView, 'now' | 'hasMonitoring' | 'backup'>,
 ): SiteView {
   const { own, hasQuorum } = reports;
   const maySeeMachines = rights.mayList(resources.nodes);
-  const linksOf = findPageLinks(rights);
+  const ownHost =
+    own.nodes.flatMap((node) => (node.id === own.self.id ? endpointOf(node).host : []))[0] ?? '';
+  const addressesOf = findAddresses((resource) => rights.list(resource), ownHost);
+  const { offline } = circumstancesOf(own);
+  const workloads = readWorkloads(rights, { now: more.now, offline });
   return {
     ...more,
+    backup: rights.hasNone ? null : more.backup,
     cluster: own.clusterName,
     node: own.self.name,
     user: rights.user.name,
@@ -45,11 +49,13 @@ export function describeSite(
     maySeeSystem: rights.maySeeSystem,
     survives: maySeeMachines ? own.survives : null,
     singlePoints: hasQuorum && !rights.isRestricted ? findSinglePoints(rights, own) : null,
-    problems: [...systemProblems(rights, reports), ...workloadProblems(rights, own)].sort(causesFirst),
+    problems: [...systemProblems(rights, reports), ...workloadProblems(rights, workloads, own)].sort(
+      causesFirst,
+    ),
     machines: maySeeMachines ? describeMachines(rights, reports) : null,
-    applications: listApplications(rights).map((one) => ({
+    applications: listApplications(workloads).map((one) => ({
       ...describeApplication(one),
-      pages: linksOf(one),
+      pages: [...new Set(one.pods.filter((pod) => !hasEnded(pod)).flatMap(addressesOf))].slice(0, maxLinks),
     })),
     volumes: describeVolumes(rights, hasQuorum ? own.nodes : null),
   };
@@ -57,9 +63,12 @@ export function describeSite(
 
 function systemProblems(rights: Rights, reports: Reports): readonly Problem[] {
   return [...statusProblems(reports.own, reports.others), ...silentMachines(reports)].flatMap((problem) => {
-    const { kind, command, nodes } = problem;
+    const { kind, code, command, nodes, namespace } = problem;
     if (isOfWorkload(problem)) return [];
     if (rights.maySeeSystem) return { ...problem, command: withServer(command, reports, nodes[0]) };
+    // It names nothing but a PVC.
+    if (code === 'VolumeFilling' && rights.mayList(resources.persistentVolumeClaims, namespace))
+      return problem;
     const isShown = kind === 'NoQuorum' || (kind === 'MachineOffline' && rights.mayList(resources.nodes));
     return isShown ? { ...problem, advice: 'Tell the operator of this site.', command: '' } : [];
   });
@@ -81,25 +90,15 @@ function silentMachines({ own, others, hasQuorum }: Reports): readonly Problem[]
 }
 
 /** Looks only at the objects that the user may list. The status adds how long their problems have lasted. */
-function workloadProblems(rights: Rights, own: ClusterStatus): readonly Problem[] {
-  const problems = withApplications(own.problems?.filter(isOfWorkload) ?? [], {
-    deployments: rights.list(resources.deployments),
-    statefulSets: rights.list(resources.statefulSets),
-    daemonSets: rights.list(resources.daemonSets),
-    cronJobs: rights.list(resources.cronJobs),
-    jobs: rights.list(resources.jobs),
-    pods: rights.list(resources.pods),
-  });
+function workloadProblems(rights: Rights, workloads: Workloads, own: ClusterStatus): readonly Problem[] {
+  const problems = withApplications(own.problems?.filter(isOfWorkload) ?? [], workloads);
   const limits = rights.shortened.map((name) =>
     problemOf('ListShortened', `List ${name}`, {
       title: `This page reads only the first ${maxObjects} ${name} of the cluster.`,
       command: `kubectl get ${name} -A`,
     }),
   );
-  const isMeasured = own.leader !== null;
-  // A problem with a delay of its own has a clear cause, which a live page shows at once.
-  const isStarting = (one: Problem) =>
-    isMeasured && (one.since ?? one.delaySeconds) === undefined && delayOf(one) > 0;
+  const isStarting = (one: Problem) => own.leader !== null && mayBeStart(one);
   return [...problems.map((one) => (isStarting(one) ? asStarting(one) : one)), ...limits];
 }
 
@@ -145,8 +144,12 @@ const pressures = {
   PIDPressure: 'Too many processes',
 };
 
-function machineState({ online, stores, isWitness }: NodeStatus, node: Node | undefined): State {
+function machineState(
+  { online, stores, isWitness, isJoining, role }: NodeStatus,
+  node: Node | undefined,
+): State {
   const statusOf = (type: string) => node?.status?.conditions?.find((one) => one.type === type)?.status;
+  if (!online && isJoining && role !== 'voter') return { tone: 'neutral', text: 'Joining' };
   if (!online) return { tone: 'critical', text: 'Offline' };
   if (stores === false) return { tone: 'critical', text: 'Cannot store' };
   const [, pressure] = Object.entries(pressures).find(([type]) => statusOf(type) === 'True') ?? [];
@@ -154,34 +157,4 @@ function machineState({ online, stores, isWitness }: NodeStatus, node: Node | un
   if (isWitness) return { tone: 'good', text: 'Witness' };
   if (statusOf('Ready') === 'False') return { tone: 'neutral', text: 'Runs no pods' };
   return node?.spec?.unschedulable ? { tone: 'neutral', text: 'Cordoned' } : { tone: 'good', text: 'Online' };
-}
-
-/** Returns a function that gives the URLs of an application. */
-function findPageLinks(rights: Rights): (application: Application) => readonly string[] {
-  const selectors = new Map(
-    rights
-      .list(resources.services)
-      .map(({ metadata, spec }) => [
-        `${metadata.namespace}/${metadata.name}`,
-        Object.entries(spec?.selector ?? {}),
-      ]),
-  );
-  const links = rights.list(ingressResources.ingresses).flatMap((ingress) => {
-    const { namespace = '' } = ingress.metadata;
-    const address = balancedAddressesOf(ingress).find((one) => isIPv4(one)) ?? '';
-    return pagesOf(ingress).flatMap(({ scheme, host, path, service }) => {
-      const [name, selector = []] = [host || address, selectors.get(`${namespace}/${service}`)];
-      return /^\w/.test(name) && selector.length > 0
-        ? { namespace, selector, url: `${scheme}://${name}${path}` }
-        : [];
-    });
-  });
-  const byLabel = Map.groupBy(links, ({ namespace, selector }) => `${namespace} ${selector[0]}`);
-  return ({ namespace, pods: [pod] }) => {
-    const labels = pod?.metadata.labels ?? {};
-    const own = Object.entries(labels)
-      .flatMap((label) => byLabel.get(`${namespace} ${label}`) ?? [])
-      .filter(({ selector }) => selector.every(([key, value]) => labels[key] === value));
-    return [...new Set(own.map(({ url }) => url))].slice(0, maxLinks);
-  };
 }

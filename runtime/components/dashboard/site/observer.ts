@@ -15,12 +15,15 @@ import type { ComponentContext } from '../../component.ts';
 import { queryPath } from '../../monitoring/names.ts';
 import { serveRollout } from '../../rollout/requests.ts';
 import { readText } from '../../site-copy/read-text.ts';
+import { Readings } from '../../site-copy/readings.ts';
 import { podMetrics, Rights, readSiteCopy, type SiteCopy } from '../../site-copy/rights.ts';
 import { readObjects, readPublishedAddress, type StoredObjects } from '../../site-copy/stored-objects.ts';
-import { usedBytesIn, type VolumeSummary } from '../../volumes/describe-volumes.ts';
+import { addressResources } from '../../summary/addresses.ts';
+import { readLastBackup } from '../../summary/last-backup.ts';
+import { measurementsIn, type VolumeSummary } from '../../volumes/describe-volumes.ts';
+import type { Measured } from '../../volumes/volume-room.ts';
 import type { ApplicationName, Load } from '../views.ts';
 import type { LoadHistory, LoadSample } from './load-history.ts';
-import { Readings } from './readings.ts';
 
 export interface NodeReport extends ClusterStatus {
   readonly load?: Load;
@@ -60,7 +63,7 @@ export class Observer {
 
   async rightsOf(user: UserInfo): Promise<Rights> {
     const read = (previous: SiteCopy | null) =>
-      readSiteCopy(this.#context.store, previous, ['services', 'ingresses']).catch(() =>
+      readSiteCopy(this.#context.store, previous, addressResources).catch(() =>
         this.#isServing ? null : previous,
       );
     // Without a quorum, a spare waits in vain for the leader.
@@ -102,14 +105,14 @@ export class Observer {
     return new Map(own.nodes.map(({ name }) => [name, samplesOf(name)]));
   }
 
-  /** The used bytes of all mounted claims. */
-  volumeUse(): Promise<ReadonlyMap<string, number> | null> {
+  /** The use of all mounted claims. */
+  volumeUse(): Promise<ReadonlyMap<string, Measured> | null> {
     return this.#readings.get('volumes', slow, async () => {
       const pages = await this.#askNodes<VolumeSummary>(
         onlineNames((await this.reports()).own),
         'stats/summary',
       );
-      return usedBytesIn([...pages.values()]);
+      return measurementsIn([...pages.values()]);
     });
   }
 
@@ -126,6 +129,10 @@ export class Observer {
       this.#ask<PodMetricsList>(path),
     );
     return list?.items ?? [];
+  }
+
+  lastBackup() {
+    return this.#readings.get('backup', ofOthers, () => readLastBackup(this.#context));
   }
 
   addons() {

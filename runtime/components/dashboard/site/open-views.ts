@@ -5,12 +5,15 @@ import { serveLog } from '../../../kubernetes/node/connections/local-pods.ts';
 import type { RunningNode } from '../../../kubernetes/node/start-node.ts';
 import type { ComponentContext } from '../../component.ts';
 import { fleetSiteOf } from '../../fleet/declaration.ts';
+import { offlineMembers } from '../../problems/observed-workloads.ts';
 import { readText } from '../../site-copy/read-text.ts';
 import { nodeMetrics, podMetrics, type Rights } from '../../site-copy/rights.ts';
+import { sizeOf } from '../../volumes/describe-volumes.ts';
+import { roomOf } from '../../volumes/volume-room.ts';
 import type { View } from '../serve.ts';
 import { graphHours, type VolumeUse } from '../views.ts';
 import { describeDetails } from './application-details.ts';
-import { type Application, listApplications } from './applications.ts';
+import { type Application, listApplications, readWorkloads } from './applications.ts';
 import { describeSite } from './describe-site.ts';
 import { describeSystem } from './describe-system.ts';
 import { applicationGraphs, machineGraphs, recentGraphs } from './graphs.ts';
@@ -46,23 +49,30 @@ export function openViews(context: ComponentContext, observer: Observer): Readon
 
 async function site({ context: { config, clock }, observer, rights }: Asked) {
   const hasMonitoring = config().addons.monitoring?.enabled === true;
-  const view = describeSite(rights, await observer.reports(), { now: clock.wallNow(), hasMonitoring });
+  const [reports, backup] = await Promise.all([observer.reports(), observer.lastBackup()]);
+  const view = describeSite(rights, reports, { now: clock.wallNow(), hasMonitoring, backup });
   return { ...view, cluster: fleetSiteOf(config())?.name ?? view.cluster };
 }
 
 async function application(asked: Asked) {
-  const { observer, rights } = asked;
+  const { context, observer, rights } = asked;
   const found = findApplication(asked);
   const [events, metrics] = await Promise.all([
     rights.mayList(resources.events, found.namespace) ? observer.events(found) : null,
     rights.mayList(podMetrics, found.namespace) ? observer.podMetrics(found.namespace) : [],
   ]);
-  return describeDetails(found, events, metrics);
+  return describeDetails(
+    found,
+    events,
+    metrics,
+    context.config().manifests.sources.map(({ name }) => name),
+  );
 }
 
 /** A hidden application gets the same answer as a missing one. */
-function findApplication({ rights, query }: Asked): Application {
-  const found = listApplications(rights).find((one) =>
+function findApplication({ context: { clock, members }, rights, query }: Asked): Application {
+  const workloads = readWorkloads(rights, { now: clock.wallNow(), offline: offlineMembers(members) });
+  const found = listApplications(workloads).find((one) =>
     (['kind', 'namespace', 'name'] as const).every((field) => one[field] === query.get(field)),
   );
   if (found !== undefined) return found;
@@ -94,9 +104,14 @@ async function logs({ context: { server, serving, nodeName }, node, rights, quer
 }
 
 async function volumes({ observer, rights }: Asked): Promise<VolumeUse> {
-  const visible = new Set(rights.list(resources.persistentVolumeClaims).map(keyOf));
-  const used = visible.size === 0 ? null : await observer.volumeUse();
-  return Object.fromEntries([...(used ?? [])].filter(([key]) => visible.has(key)));
+  const claims = rights.list(resources.persistentVolumeClaims);
+  const used = claims.length === 0 ? null : await observer.volumeUse();
+  return Object.fromEntries(
+    claims.flatMap((claim) => {
+      const measured = used?.get(keyOf(claim));
+      return measured ? [[keyOf(claim), roomOf(measured, sizeOf(claim))]] : [];
+    }),
+  );
 }
 
 async function system({ observer, rights }: Asked) {

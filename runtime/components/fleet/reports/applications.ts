@@ -6,6 +6,7 @@ import { versionOf } from '../../../kubernetes/api/image-versions.ts';
 import type { PodSpec } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { idOf, isOfWorkload, isReady, ownerOf, type Workloads } from '../../problems/application-problems.ts';
 import type { Delays } from '../../problems/delays.ts';
+import { type Circumstances, observeWorkloads } from '../../problems/observed-workloads.ts';
 import { asStarting, withApplications } from '../../problems/site-problems.ts';
 import type { Report } from '../format/report.ts';
 
@@ -22,8 +23,9 @@ const maxCharacters = 16_000;
 export function reportedProblems(
   shown: readonly Problem[],
   { workloads, delays }: WatchedWorkloads,
+  circumstances: Circumstances = { now: 0, offline: [] },
 ): readonly Problem[] {
-  const all = withApplications(shown, workloads);
+  const all = withApplications(shown, observeWorkloads(workloads, circumstances));
   const due = new Map(delays.look(all.filter(isOfWorkload)).map((one) => [one.key, one]));
   return all
     .map((one) =>

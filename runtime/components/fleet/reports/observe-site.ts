@@ -22,6 +22,7 @@ import {
 import { reportedSources } from '../../manifests/read/source-status.ts';
 import { trialRef, verdictsIn } from '../../manifests/state/verdicts.ts';
 import { factsIn } from '../../nodes/system-facts.ts';
+import { circumstancesOf } from '../../problems/observed-workloads.ts';
 import type { Statuses } from '../../problems/read-statuses.ts';
 import { statusProblems } from '../../problems/status-problems.ts';
 import { readStored } from '../../rollout/stored-state.ts';
@@ -85,7 +86,7 @@ export async function observeMachines(
         ...(isWitness && { isWitness }),
       };
     }),
-    problems: (watched ? reportedProblems(shown, watched) : shown).map(redactProblem),
+    problems: (watched ? reportedProblems(shown, watched, circumstancesOf(own)) : shown).map(redactProblem),
     ...(watched && { applications: listImages(watched.workloads) }),
     addons: (await addons()).addons.flatMap(({ name, state }) =>
       state === 'disabled' ? [] : { name, state },

@@ -1,5 +1,6 @@
 /** Leaves to the site what a person or a program has filled in. The builder uses this file too. Pure. */
 
+import { isListManager } from '../../../kubernetes/api/list-managers.ts';
 import type { ApiObject, ObjectLike } from '../../../kubernetes/api/objects/object-bytes.ts';
 import {
   isSet,
@@ -73,10 +74,6 @@ function filledKeys(manifest: ApiObject, live: ObjectLike<Secret>): readonly Mat
     .filter(([key, text]) => text === '' && live.data?.[key])
     .map(([key]) => ({ path: ['data', key], wanted: '', live: undefined }))
     .filter(({ path }) => managersOf(live, path).some((manager) => !isListManager(manager)));
-}
-
-export function isListManager(manager: string): boolean {
-  return /^trivet-(fleet-)?manifests/.test(manager);
 }
 
 /** Returns who has set a field outside of lists. An apply can set a Secret's key through `stringData`. */

@@ -14,6 +14,7 @@ import { namedDeviceAccess } from './named-devices.ts';
 import { namespaceLifecycle } from './namespace-lifecycle.ts';
 import { nodeAudiences } from './node-audiences.ts';
 import { nodeRestriction } from './node-restriction.ts';
+import { warnOfOwnedObjects } from './owned-objects.ts';
 import type { Asked, Plugin } from './plugin.ts';
 import { podTopologyLabels, refuseInfeasibleResize } from './pod-nodes.ts';
 import { type DefaultLevels, podSecurity } from './pod-security/pod-security.ts';
@@ -116,6 +117,7 @@ function pluginsOf(options: AdmissionOptions): readonly Plugin[] {
     refuseInfeasibleResize(reads),
     namedDeviceAccess(options.findParams),
     warnOfUnusedObjects(reads, options.hasLoadBalancer),
+    warnOfOwnedObjects(reads),
     ...more,
   ];
   return [

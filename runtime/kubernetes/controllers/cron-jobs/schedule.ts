@@ -143,7 +143,7 @@ function readField(text: string, lowest: number, highest: number, names: readonl
 }
 
 /** Returns a function for the difference between local time and UTC in milliseconds. */
-function offsetsIn(timeZone: string): (ms: number) => number {
+export function offsetsIn(timeZone: string): (ms: number) => number {
   if (timeZone === 'UTC') return () => 0;
   const format = new Intl.DateTimeFormat('en', {
     timeZone,

@@ -55,6 +55,19 @@ export class StorageUse {
     return (await Promise.all(all)).flat();
   }
 
+  /**
+   * Returns null for a volume that cannot have `minBytes`. Counting files keeps the disk busy, so this counts
+   * them only if the figures of the file system cannot tell.
+   */
+  async ofLargeVolume(sources: StatsSources, provided: ProvidedVolume, minBytes: number, sizeBytes: number) {
+    const { kind, path, measure } = provided;
+    if (measure !== undefined || kind !== 'path') return await this.#ofVolume(sources, provided);
+    const whole = await this.#foreign.get(path, () => this.ofFileSystem(path));
+    // The volume has its own file system or a quota, or it is larger than its disk.
+    if (whole === null || whole.capacityBytes <= sizeBytes) return whole;
+    return whole.usedBytes < minBytes ? null : await this.#ofVolume(sources, provided);
+  }
+
   ofLogs({ directories }: StatsSources, pod: Pod, container: string): Promise<FsStats | null> {
     const path = `${podPathsOf(directories, pod).logs}/${container}`;
     return this.#readings.get(path, async () => ({

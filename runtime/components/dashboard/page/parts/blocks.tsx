@@ -2,6 +2,7 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { State } from '../../../site-copy/state.ts';
+import { fillingShare } from '../../../volumes/volume-room.ts';
 import type { SiteView } from '../../views.ts';
 import type { Failure } from '../api.ts';
 import { units } from '../format.ts';
@@ -66,7 +67,7 @@ export function Row({
 }
 
 export function Meter({ name, share, text }: { name: string; share: number | null; text?: string }) {
-  const tone = (share ?? 0) >= 0.95 ? 'critical' : (share ?? 0) >= 0.85 ? 'warning' : '';
+  const tone = (share ?? 0) >= 0.95 ? 'critical' : (share ?? 0) >= fillingShare ? 'warning' : '';
   return (
     <div class={`meter ${tone}`}>
       <span>{name}</span>

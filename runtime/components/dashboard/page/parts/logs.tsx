@@ -7,18 +7,23 @@ import { Choice, Command, Empty, Loading, Notice, Section } from './blocks.tsx';
 
 export function Logs({ namespace, pods }: { namespace: string; pods: readonly PodView[] }) {
   const sources = worstFirst(pods).flatMap(({ name: pod, containers, restarts }) =>
-    containers.map(({ name }) => ({
+    containers.map(({ name, failure }) => ({
       pod,
+      failure,
       container: name,
       restarts,
       id: containers.length > 1 ? `${pod} / ${name}` : pod,
     })),
   );
-  const [chosen, choose] = useState(sources[0]?.id);
+  const failed = sources.find(({ failure }) => failure !== undefined);
+  const [chosen, choose] = useState<string>();
+  // Until the reader chooses, the panel goes to a container that fails, and then stays there.
+  const shown = useRef<string>(undefined);
+  shown.current = chosen ?? failed?.id ?? shown.current ?? sources[0]?.id;
   const [wantsPrevious, setPrevious] = useState(false);
-  const source = sources.find(({ id }) => id === chosen) ?? sources[0];
+  const source = sources.find(({ id }) => id === shown.current) ?? failed ?? sources[0];
   if (source === undefined) return null;
-  const { id, pod, container, restarts } = source;
+  const { id, pod, container, restarts, failure } = source;
   const isPrevious = wantsPrevious && restarts > 0;
   const runs = (
     <Choice
@@ -46,6 +51,7 @@ export function Logs({ namespace, pods }: { namespace: string; pods: readonly Po
           ))}
         </select>
       )}
+      {failure && <Notice>{failure}</Notice>}
       <Lines
         key={`${id} ${isPrevious}`}
         query={{ namespace, pod, container, previous: String(isPrevious) }}

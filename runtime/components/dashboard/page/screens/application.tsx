@@ -8,6 +8,7 @@ import { Charts, HoursChoice } from '../parts/chart.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { Logs } from '../parts/logs.tsx';
 import { isAbout, ProblemCard } from '../parts/problem-card.tsx';
+import { Addresses, listLink } from './applications.tsx';
 
 export function Application({ site, query }: ScreenProps) {
   const { kind = '', namespace = '', name = '' } = Object.fromEntries(query);
@@ -18,7 +19,7 @@ export function Application({ site, query }: ScreenProps) {
   return (
     <>
       <div>
-        <a class="link" href="#applications">
+        <a class="link" href={listLink.hash}>
           <Icon name="back" />
           Applications
         </a>
@@ -31,12 +32,14 @@ export function Application({ site, query }: ScreenProps) {
             <Badge state={application.state} />
           </div>
         )}
+        <div class="addresses">{application && <Addresses application={application} />}</div>
       </div>
       {problem && <ProblemCard problem={problem} />}
       {details === undefined ? (
         <Loading failure={failure} />
       ) : (
         <>
+          {details.owner && <small>{details.owner}</small>}
           <Pods pods={details.pods} now={site.now} />
           <div class="columns">
             <Logs namespace={namespace} pods={details.pods} />

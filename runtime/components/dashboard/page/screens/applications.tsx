@@ -1,11 +1,18 @@
 /** All applications by namespace, those with problems first. */
-import { useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import type { ApplicationView } from '../../views.ts';
 import { count, facts, linkTo, worstFirst } from '../format.ts';
 import { Empty, Row, type ScreenProps, Section } from '../parts/blocks.tsx';
 
+/** The list with its last search, for the way back from an application. */
+export const listLink = { hash: '#applications' };
+
 export function Applications({ site: { applications }, query }: ScreenProps) {
   const [wanted, setWanted] = useState(query.get('find') ?? '');
+  useLayoutEffect(() => {
+    listLink.hash = `#applications${wanted && `?${new URLSearchParams({ find: wanted })}`}`;
+    history.replaceState(null, '', listLink.hash);
+  }, [wanted]);
   const found = worstFirst(applications).filter(({ name, namespace, nodes }) =>
     [name, namespace, ...nodes].some((text) => text.includes(wanted.trim().toLowerCase())),
   );
@@ -54,13 +61,21 @@ export function ApplicationRows({
           state={one.state}
           text={facts(one[first], one.summary, one.restarts > 0 && count(one.restarts, 'restart'))}
         >
-          {one.pages?.map((url) => (
-            <a key={url} href={url} target="_blank" rel="noreferrer">
-              {url}
-            </a>
-          ))}
+          <Addresses application={one} />
         </Row>
       ))}
     </ul>
   );
+}
+
+export function Addresses({ application: { pages = [] } }: { application: ApplicationView }) {
+  const show = (address: string) =>
+    /^https?:\/\//.test(address) ? (
+      <a key={address} href={address} target="_blank" rel="noreferrer">
+        {address}
+      </a>
+    ) : (
+      <small key={address}>{address}</small>
+    );
+  return <>{pages.map(show)}</>;
 }

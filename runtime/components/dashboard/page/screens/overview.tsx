@@ -1,6 +1,6 @@
 /** The first screen: is it well, what is wrong, and what do I do? */
 import { useState } from 'preact/hooks';
-import { byName, count, worstFirst } from '../format.ts';
+import { backupText, byName, count, worstFirst } from '../format.ts';
 import { Row, type ScreenProps, Section } from '../parts/blocks.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { isAbout, ProblemCard } from '../parts/problem-card.tsx';
@@ -29,6 +29,7 @@ export function Overview({ site, isSilent = false }: ScreenProps) {
           <p>{text}</p>
         </div>
       </div>
+      {site.backup !== null && <p class="backup">Last backup: {backupText(site.backup, site.now)}</p>}
       {problems.length > 0 && (
         <section class="columns" aria-label="Problems">
           {problems.slice(0, showsAll ? undefined : maxShown).map((problem) => (

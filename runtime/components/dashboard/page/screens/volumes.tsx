@@ -13,7 +13,7 @@ export function Volumes({ site: { volumes } }: ScreenProps) {
       <ul class="columns cards copied">
         {worstFirst(volumes).map((volume) => {
           const { namespace, name, state, advice, copies, sizeBytes, storageClass, users } = volume;
-          const used = use?.[`${namespace}/${name}`];
+          const room = use?.[`${namespace}/${name}`];
           return (
             <Row
               key={`${namespace}/${name}`}
@@ -21,13 +21,19 @@ export function Volumes({ site: { volumes } }: ScreenProps) {
               state={state}
               text={facts(
                 namespace || 'no claim',
-                bytes(sizeBytes),
+                !room?.isOfDisk && bytes(sizeBytes),
                 storageClass,
                 copies.length > 0 && `on ${copiesText(copies)}`,
                 volume.driver && `by ${volume.driver}`,
               )}
             >
-              {used !== undefined && <Meter name={`${bytes(used)} used`} share={used / sizeBytes} />}
+              {room && (
+                <Meter
+                  name={room.isOfDisk ? 'The disk that it shares' : 'Volume'}
+                  share={room.share}
+                  text={facts(`${bytes(room.usedBytes)} used`, `${bytes(room.freeBytes)} left`)}
+                />
+              )}
               {users.length > 0 && <small>Used by {users.join(', ')}</small>}
               {advice && <small>{advice}</small>}
               {isTroubled(volume) && (

@@ -6,6 +6,7 @@
 
 import { createHash } from 'node:crypto';
 import { messageOf } from '../../../../base/message-of.ts';
+import { isListManager } from '../../../../kubernetes/api/list-managers.ts';
 import type { ApiObject, Typed } from '../../../../kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../../../kubernetes/api/objects/read-path.ts';
 import type { Secret } from '../../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
@@ -21,7 +22,7 @@ import {
   withField,
   withoutStringData,
 } from '../../objects/edit-object.ts';
-import { isListManager, managersOf } from '../../plan/kept-fields.ts';
+import { managersOf } from '../../plan/kept-fields.ts';
 import type { WantedObject } from '../../plan/plan-manifests.ts';
 import { namespace } from '../inventory.ts';
 import { ValueChooser } from './choose-values.ts';

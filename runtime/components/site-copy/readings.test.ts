@@ -1,5 +1,5 @@
 import t from 'tap';
-import { fakeClock } from '../../../testing/fake-clock.ts';
+import { fakeClock } from '../../testing/fake-clock.ts';
 import { Readings } from './readings.ts';
 
 t.test('Readings shares a value, gives the previous one while a reading hangs, and forgets it', async (t) => {

@@ -1,5 +1,5 @@
 /** Shares readings between all visitors, and forgets them when nobody looks. */
-import type { MonotonicClock } from '../../../base/clock.ts';
+import type { MonotonicClock } from '../../base/clock.ts';
 
 export interface Timing {
   /** An older value is read again. */
