@@ -11,7 +11,7 @@ function textsOf(pods: readonly object[], now: number, offline: readonly string[
     daemonSets: [],
     cronJobs: [],
     pods,
-  } as Workloads;
+  } as unknown as Workloads;
   const problems = applicationProblems(observeWorkloads(all, { now, offline }));
   return problems.map(({ title, advice }) => `${title} ${advice}`).join('\n');
 }

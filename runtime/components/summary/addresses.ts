@@ -1,4 +1,4 @@
-/** Finds the addresses at which visitors reach an application: its routes and its published TCP ports. Pure. */
+/** Finds the addresses at which visitors reach an application: its routes and published TCP ports. Pure. */
 
 import { isIPv4 } from 'node:net';
 import type { Typed } from '../../kubernetes/api/objects/object-bytes.ts';

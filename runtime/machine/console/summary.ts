@@ -7,7 +7,7 @@ import type { ClusterStatus } from '../../admin/protocol.ts';
 import { entryOf } from '../../base/problems/catalogue.ts';
 import { headed, type Problem } from '../../base/problems/problem.ts';
 
-/** What the component `summary` knows besides the status. */
+/** The facts that the component `summary` adds to the status. */
 export interface SiteFacts {
   /** `none`: the site has no workload. `unknown`: the node has no copy of the cluster's data. */
   readonly application: 'running' | 'starting' | 'down' | 'stopped' | 'none' | 'unknown';
@@ -35,7 +35,7 @@ export interface Summary {
   readonly tone: 'good' | 'neutral' | 'warning' | 'critical';
   /** "Working", or one problem. */
   readonly headline: string;
-  /** What the reader can do; '' if nothing is needed. */
+  /** The steps that the reader can take; '' if nothing is needed. */
   readonly advice: string;
   /** The problem's code, for a call to the support; '' if there is none. */
   readonly code: string;
@@ -117,7 +117,7 @@ function applicationState({ leader, time, problems = [] }: ClusterStatus, site: 
   return site.application === 'starting' && hasLasted ? 'down' : site.application;
 }
 
-/** The smallest rank is shown. A cause comes before its effect, so that the reader repairs the right thing. */
+/** The smallest rank is shown. A cause comes before its effect, so that the reader repairs it. */
 const ranks = { cause: 0, network: 1, machines: 2, down: 3, fault: 4, unhealthy: 5, notUp: 6, warning: 7 };
 
 /** Returns null for a problem that is left to the operators. */

@@ -5,46 +5,25 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import type { Page } from 'playwright-core';
 import t from 'tap';
 import { parse } from 'yaml';
 import { operatorWords } from '../../../image/local/up/testing/local-commands.ts';
 import { upCluster, withNodes } from '../../../image/local/up/testing/up-cluster.ts';
-import { desktop, openPage, phone, startBrowser } from '../../components/dashboard/testing/browser.ts';
+import {
+  desktop,
+  go,
+  openPage,
+  phone,
+  photograph,
+  sees,
+  startBrowser,
+} from '../../components/dashboard/testing/browser.ts';
 import { runtimeCommand } from '../../testing/commands.ts';
 import { referenceProgram } from '../../testing/reference-program.ts';
 import { until } from '../../testing/until.ts';
-import { deployment, html, htmlEvent, htmlPod, siteObjects } from './testing/dashboard-site.ts';
+import { deployment, html, htmlEvent, htmlPod, siteObjects, tiedObjects } from './testing/dashboard-site.ts';
 
 t.setTimeout(900_000);
-
-/** Waits for a text on the screen. A failure shows what is there instead. */
-function sees(page: Page, expected: string | RegExp, selector = 'body', seconds = 60): Promise<string> {
-  const look = async () => {
-    const text = (await page.locator(selector).allInnerTexts()).join(' ').replace(/\s+/g, ' ');
-    return (typeof expected === 'string' ? text.includes(expected) : expected.test(text))
-      ? text
-      : Promise.reject(text);
-  };
-  return until(`the page shows ${expected}`, look, seconds);
-}
-
-async function go(page: Page, tab: string, application?: string): Promise<void> {
-  await page.locator('nav a', { hasText: tab }).click();
-  if (application === undefined) return;
-  await page.getByRole('searchbox').fill(application);
-  await page.locator('a.row', { hasText: application }).click();
-}
-
-async function photograph(page: Page, name: string, size: typeof phone, colorScheme: 'light' | 'dark') {
-  const directory = process.env.TRIVET_SCREENSHOTS;
-  if (directory === undefined) return;
-  await page.emulateMedia({ colorScheme });
-  await page.setViewportSize(size);
-  await page.mouse.move(0, 0);
-  await page.screenshot({ path: path.join(directory, `${name}.png`) });
-  await page.setViewportSize(phone);
-}
 
 t.test('the dashboard in a browser', { ...withNodes, timeout: 900_000 }, async (t) => {
   const { nodes, endpoints, paths, kubectl } = await upCluster(t, 3, 'kitchen');
@@ -60,6 +39,10 @@ t.test('the dashboard in a browser', { ...withNodes, timeout: 900_000 }, async (
     kubectl(['apply', '-f', '-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
   await t.rejects(trivet('dashboard'), /trivet enable dashboard/);
   await trivet('enable', 'dashboard');
+  await trivet('enable', 'status-page');
+  const statusPage = async () => (await fetch(`http://127.0.0.1:${endpoints[0]?.statusPort}`)).text();
+  const pageSays = (text: string) =>
+    until(`the page says ${text}`, async () => (await statusPage()).includes(text), 60, /./);
   await apply(...siteObjects);
   t.match(await trivet('site-ca'), /^-----BEGIN CERTIFICATE/);
 
@@ -146,12 +129,34 @@ t.test('the dashboard in a browser', { ...withNodes, timeout: 900_000 }, async (
     },
   );
 
+  await t.test('an application is down because of its machine, at once and while that is off', async (t) => {
+    await go(page, 'Overview');
+    await apply(...tiedObjects);
+    await sees(page, /All is well.*scales/);
+    await nodes[2]?.stop();
+    t.match(
+      await sees(page, 'node-3 is offline.'),
+      /1 of 4 applications is down.*scales is down, because node-3 is offline/,
+    );
+    const waiting = () =>
+      kubectl(['-n', 'shop', 'get', 'pods', '-l', 'app=scales', '-o', 'jsonpath={..message}']);
+    await until('its next pod waits', async () => (await waiting()).includes('nodes are available'), 180);
+    await sees(page, 'scales is down, because node-3 is offline. No other machine');
+    await nodes[2]?.start();
+    await kubectl(
+      ['delete', '-f', '-'],
+      JSON.stringify({ apiVersion: 'v1', kind: 'List', items: tiedObjects }),
+    );
+    await sees(page, /All is well.*loss of 1 machine/, 'body', 180);
+  });
+
   await t.test('a lost machine and a crashing application appear with their commands', async (t) => {
     await go(page, 'Overview');
     await apply(deployment('shop/printer', 'node-1', 'echo "no printer at /dev/usb/lp0"; exit 1'));
     await nodes[2]?.stop();
     const text = await sees(page, /2 problems.*node-3 is offline.*exit code 1.*CPU.*CPU/);
     t.match(text, /trivet status --wait-ha --node node-1 .*kubectl -n shop logs printer/);
+    await pageSays('The machine node-3 is off.');
     await photograph(page, 'wide-light', desktop, 'light');
     await photograph(page, 'narrow-dark', phone, 'dark');
     await page.getByRole('link', { name: 'Logs and events' }).click();
@@ -167,6 +172,7 @@ t.test('the dashboard in a browser', { ...withNodes, timeout: 900_000 }, async (
     await nodes[0]?.stop();
     await sees(page, 'No answer from node-1', 'h1');
     await nodes[0]?.start();
+    await pageSays('This machine does not reach the others.');
     await sees(page, 'Your session has ended');
     const after = await until('a new link', () => trivet('dashboard', '--json', '--user', html));
     t.equal(JSON.parse(after).fingerprint, before.fingerprint);

@@ -1,5 +1,5 @@
 /** Keeps commands quick and agents small, with counts that do not depend on the host's speed. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
 import { openCache } from '../../../image/base/cache/cache.ts';
@@ -95,9 +95,19 @@ t.test('the threads of an idle agent stay within their budgets', async (t) => {
   await until('the API has its certificate', async () => node.output.includes('API has a certificate'));
   await until('most default objects are written', async () => (await node.status()).revision > 130);
   process.kill(node.pid!, 'SIGUSR2');
+  const unusedIn = (texts: readonly string[]) =>
+    ['Code for your support', 'This page can only be read', 'needsLostMachine'].filter((mark) =>
+      texts.some((text) => text.includes(mark)),
+    );
+  const all = globSync(`${path.dirname(bundle)}/*.cjs`).map((file) => readFileSync(file, 'utf8'));
+  t.equal(unusedIn(all).length, 3, 'the bundle has these texts');
   for (const thread of ['main', 'core'] as const) {
     const footprint = await until(`the ${thread} thread reports`, async () => read(directory, thread));
     checkBudget(t, thread, footprint);
+    const loaded = footprint.files.map(([file]) =>
+      readFileSync(path.join(path.dirname(bundle), file), 'utf8'),
+    );
+    t.same(unusedIn(loaded), [], 'neither the status page nor its facts are loaded while nobody asks');
     t.equal(footprint.limitBytes, 2024 * 2 ** 20, 'the limits of trivet.service apply');
   }
 });

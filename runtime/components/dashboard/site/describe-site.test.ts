@@ -151,7 +151,7 @@ t.test('the headline is not green between two crashes, or with a stopped applica
 t.test('an application is down as soon as its machine is offline', async (t) => {
   const own = {
     ...reportOf(0),
-    nodes: [...nodes, { ...nodes[1], name: 'node-1', online: false }],
+    nodes: [...nodes, { ...nodes[1], name: 'node-1', online: false } as never],
   } as NodeReport;
   const site = siteOf(shop, [], true, own);
   t.match(site.problems[0], { title: 'Deployment shop/web is down, because node-1 is offline.' });

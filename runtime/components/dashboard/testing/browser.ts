@@ -1,6 +1,8 @@
 /** Starts Debian's Chromium for a test. It resolves no names, so it reaches only loopback. */
 import { execFileSync } from 'node:child_process';
+import path from 'node:path';
 import { type Browser, chromium, type Page } from 'playwright-core';
+import { until } from '../../../testing/until.ts';
 
 export const phone = { width: 390, height: 844 };
 export const desktop = { width: 1280, height: 760 };
@@ -32,4 +34,43 @@ export async function openPage(browser: Browser, link: string, faults: string[])
   });
   await page.goto(link);
   return page;
+}
+
+/** Waits for a text on the screen. A failure shows what is there instead. */
+export function sees(
+  page: Page,
+  expected: string | RegExp,
+  selector = 'body',
+  seconds = 60,
+): Promise<string> {
+  const look = async () => {
+    const text = (await page.locator(selector).allInnerTexts()).join(' ').replace(/\s+/g, ' ');
+    return (typeof expected === 'string' ? text.includes(expected) : expected.test(text))
+      ? text
+      : Promise.reject(text);
+  };
+  return until(`the page shows ${expected}`, look, seconds);
+}
+
+export async function go(page: Page, tab: string, application?: string): Promise<void> {
+  await page.locator('nav a', { hasText: tab }).click();
+  if (application === undefined) return;
+  await page.getByRole('searchbox').fill(application);
+  await page.locator('a.row', { hasText: application }).click();
+}
+
+/** Takes a picture if TRIVET_SCREENSHOTS names a directory. */
+export async function photograph(
+  page: Page,
+  name: string,
+  size: typeof phone,
+  colorScheme: 'light' | 'dark',
+) {
+  const directory = process.env.TRIVET_SCREENSHOTS;
+  if (directory === undefined) return;
+  await page.emulateMedia({ colorScheme });
+  await page.setViewportSize(size);
+  await page.mouse.move(0, 0);
+  await page.screenshot({ path: path.join(directory, `${name}.png`) });
+  await page.setViewportSize(phone);
 }

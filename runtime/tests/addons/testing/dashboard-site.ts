@@ -64,3 +64,5 @@ export const htmlPod = {
   spec: { nodeName: '', schedulerName: 'none', containers: [{ name: 'one', image: 'one' }] },
   status: { phase: 'Succeeded' },
 };
+
+export const tiedObjects = [deployment('shop/scales', 'node-3', 'sleep 9999')];
