@@ -76,6 +76,18 @@ t.test('summarize shows the cause that people at the site can repair, and not it
   t.match(headline([problem('NoQuorum')], {}, { leader: null, nodes: [{}, {}] }, 'noLink'), 'no network');
 });
 
+t.test('the way to a new network comes before all else, also on a blank machine', async (t) => {
+  const problems = [problem('NoQuorum'), problem('SetUpPageOpen')];
+  for (const state of ['member', 'blank'])
+    t.match(summaryOf(problems, { application: 'down' }, { self: { state }, nodes: [{}, {}] }, 'noLink'), {
+      advice: /join the Wi-Fi network/,
+    });
+  t.match(summaryOf([problem('NetworkChangeUndone')]), {
+    headline: 'Working',
+    uplink: /old ones are in use/,
+  });
+});
+
 t.test('no text of a problem reaches the summary', async (t) => {
   const text = 'password=hidden';
   const texts = {

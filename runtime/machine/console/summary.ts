@@ -92,7 +92,9 @@ export function summarize({ status, site, uplink }: Observation): Summary {
     const cause = state === 'member' ? 'refusing' : state;
     const text = ofMachine[uplink === 'noLink' && cause === 'blank' ? 'noLink' : cause];
     const tone = cause === 'blank' || cause === 'waiting' ? 'neutral' : 'critical';
-    return { ...verdictOf(tone, text), application: null, uplink: ownUplink, backup: null };
+    const setUp = problems.find(({ code }) => code === 'SetUpPageOpen');
+    const verdict = setUp ? verdictFor(setUp, []) : verdictOf(tone, text);
+    return { ...verdict, application: null, uplink: ownUplink, backup: null };
   }
   const state = applicationState(status, site);
   const isCutOff = uplink === 'noLink' && (status.nodes.length > 1 || Boolean(site?.addresses.length));
@@ -118,12 +120,23 @@ function applicationState({ leader, time, problems = [] }: ClusterStatus, site: 
 }
 
 /** The smallest rank is shown. A cause comes before its effect, so that the reader repairs it. */
-const ranks = { cause: 0, network: 1, machines: 2, down: 3, fault: 4, unhealthy: 5, notUp: 6, warning: 7 };
+const ranks = {
+  setUp: 0,
+  network: 1,
+  machines: 2,
+  cause: 3,
+  down: 4,
+  fault: 5,
+  unhealthy: 6,
+  notUp: 7,
+  warning: 8,
+};
 
 /** Returns null for a problem that is left to the operators. */
 function rankOf({ code, severity, isHealth }: Problem): number | null {
   const hasAdvice = entryOf(code).staff !== undefined;
   if (ofWorkloads.includes(code) || severity === 'info') return null;
+  if (code === 'SetUpPageOpen') return ranks.setUp;
   if (severity !== 'critical') return hasAdvice ? ranks[isHealth ? 'unhealthy' : 'warning'] : null;
   if (code === 'NoQuorum' || code === 'MachineOffline') return ranks.machines;
   return hasAdvice ? ranks.cause : ranks.fault;
@@ -169,6 +182,8 @@ function verdictOf(tone: Summary['tone'], text: string): Verdict {
 function describeUplink(uplink: Uplink, problems: readonly Problem[]): string {
   if (problems.some(({ code }) => code === 'SecondUplinkInUse'))
     return 'the second uplink is in use: check the router';
+  if (problems.some(({ code }) => code === 'NetworkChangeUndone'))
+    return `${uplinks[uplink]}; new network settings did not work, so the old ones are in use`;
   const isFailing = problems.some(({ isOfUplink, severity }) => isOfUplink && severity !== 'info');
   return uplink === 'connected' && isFailing
     ? 'connected to the router, but a server outside cannot be used'

@@ -151,8 +151,8 @@ t.test('the headline is not green between two crashes, or with a stopped applica
 t.test('an application is down as soon as its machine is offline', async (t) => {
   const own = {
     ...reportOf(0),
-    nodes: [...nodes, { ...nodes[1], name: 'node-1', online: false } as never],
-  } as NodeReport;
+    nodes: [...nodes, { ...nodes[1], name: 'node-1', online: false }],
+  } as unknown as NodeReport;
   const site = siteOf(shop, [], true, own);
   t.match(site.problems[0], { title: 'Deployment shop/web is down, because node-1 is offline.' });
   t.match(verdictOf(site, false).text, /^1 of 1\sapplication is down/);
