@@ -27,6 +27,7 @@ services:
     command: [serve, --sign, $SIGN]
     environment:
       URL: postgres://shop:\${PASSWORD}@db/$$1?key=$PASSWORD
+      TOKEN: https://$PASSWORD@a/$PASSWORD
       DSN: host=http://db:1 password=$PASSWORD
       SIGN: $SIGN
       PLAIN: $\${password} $$(SIGN)
@@ -56,6 +57,7 @@ configs: { sign: { environment: SIGN } }`,
   const { TRIVET_WORD_1: _, ...variables } = await valuesOf('Secret web-environment');
   t.has(variables, {
     URL: 'postgres://shop:p%40ss%2Fw%3Ard@db/$1?key=p%40ss%2Fw%3Ard',
+    TOKEN: 'https://p%40ss%2Fw%3Ard@a/p@ss/w:rd',
     DSN: 'host=http://db:1 password=p@ss/w:rd',
     SIGN: filled,
     PLAIN: '${password} $(SIGN)',

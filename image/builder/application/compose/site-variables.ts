@@ -25,8 +25,10 @@ const markerPattern = /trivetsite[0-9a-f]{24}/g;
 /** The values of these keys end up in a Secret. Other `x-` keys only hold anchors. */
 const allowedKey =
   /^(services \S+ (environment|command|entrypoint|healthcheck test|post_start|pre_stop)|(secrets|configs) \S+ content|(services \S+ )?x-(?!trivet( |$))\S*)( |$)/;
-/** Matches the text before a URL's password, or before the value of a parameter of its query. */
-const encodedPart = /:\/\/(?:[^\s:/?#@]*:[^\s/?#@]*|[^\s?#]*\?(?:[^\s#]*&)?[^\s=&#]+=[^\s&#]*)$/;
+/** Matches a word whose `\0` is in the login of a URL, or in the value of a parameter of its query. */
+const encodedPart = /:\/\/(?:[^/?#@]*\0[^/?#@]*@|[^?#]*\?(?:[^#]*&)?[^=&#]+=[^&#]*\0)/;
+/** The search for a URL reads this far in both directions. */
+const maxUrlCharacters = 2048;
 
 interface Marked {
   readonly variable: string;
@@ -123,7 +125,11 @@ export class SiteVariables {
     return text.replace(new RegExp(`\\$|${markerPattern.source}`, 'g'), (found, offset: number) => {
       const marked = this.#marked.get(found);
       if (marked === undefined) return found === '$' ? '$$' : found;
-      const word = /\S*$/.exec(text.slice(Math.max(0, offset - 2048), offset))![0];
+      const before = text
+        .slice(Math.max(0, offset - maxUrlCharacters), offset)
+        .split(/\s/)
+        .at(-1);
+      const word = `${before}\0${text.slice(offset, offset + maxUrlCharacters).split(/\s/)[0]}`;
       return formatReference(marked.id, marked.filter ?? (encodedPart.test(word) ? 'url' : ''));
     });
   }

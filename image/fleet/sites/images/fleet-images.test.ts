@@ -146,8 +146,16 @@ t.test('apply uploads nothing if it refuses, and pulls only what the bucket shou
   await t.rejects(apply(), /application\.yaml: compose: its images need .*"architecture: x86_64"/);
   using(`${application}\nrecipeValues: [values.city]`);
   await t.rejects(apply(), /shop-0: .*application\.yaml, line 5: .*values\.city.* is not set/);
-  write({ 'fleet/all/bad.yaml': 'apiVersion: v1\nkind: ConfigMap\nmetadata: { name: a }\ndta: {}' });
+  const frozen = {
+    kind: 'ConfigMap',
+    metadata: { name: 'a' },
+    immutable: true,
+    data: { image: 'trivet.local/web:1' },
+  };
+  write({ 'fleet/all/bad.yaml': JSON.stringify({ apiVersion: 'v1', ...frozen }) });
   using(application);
+  await t.rejects(apply(), /bad\.yaml, line 1: trivet\.local\/web:1 cannot be pinned/);
+  write({ 'fleet/all/bad.yaml': 'apiVersion: v1\nkind: ConfigMap\nmetadata: { name: a }\ndta: {}' });
   await t.rejects(apply(), /Nothing was published/);
   t.strictSame([parts(), server.files.has('orders/shop-0.configuration')], [[], false]);
 

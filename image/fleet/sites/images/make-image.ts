@@ -5,6 +5,7 @@ import { contentOfFile, piecesOf } from '../../../../runtime/base/image-archive/
 import { blobOf, mediaTypes } from '../../../../runtime/components/images/manifest.ts';
 import type { Architecture } from '../../../base/architecture.ts';
 import type { Cache } from '../../../base/cache/cache.ts';
+import { sweepCache } from '../../../base/cache/sweep.ts';
 import { temporaryDirectory } from '../../../base/cache/temporary.ts';
 import { applyArchive } from '../../../base/file-tree/apply-archive.ts';
 import { newDirectory } from '../../../base/file-tree/file-tree.ts';
@@ -36,6 +37,7 @@ export async function makeForFleet(
   context: ApplicationContext,
 ): Promise<string> {
   const { cache, warn, onStep, directory: recipeDirectory } = context;
+  await sweepCache(cache);
   if (image.pull !== undefined) {
     let { digest } = image;
     for (const one of targets.ofRecipe)

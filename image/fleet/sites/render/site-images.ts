@@ -104,7 +104,14 @@ export class SiteImages {
         });
       }
     }
-    const { manifests } = pinImages(all, pins);
+    const { manifests, unpinned } = pinImages(all, pins);
+    // A Secret's text may only look like an image.
+    for (const { name, manifest } of unpinned.filter((one) => one.manifest.object.kind !== 'Secret')) {
+      if (this.isListed(name)) continue;
+      const text = `${manifest.placeOf()}: ${name} cannot be pinned in this object, so it does not get the bucket's image. Upload that tag with "trivet fleet image add".`;
+      if ('tag' in pins.get(name)!) throw new BuildError('recipe', text);
+      this.#context.warn(text);
+    }
     const objects = manifests.map(({ object }) => object);
     const images = chooseImages(new Map([...this.#listed, ...byReference(made)]), objects);
     for (const { index } of images) this.#named.add(index.digest);
