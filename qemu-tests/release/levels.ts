@@ -64,6 +64,7 @@ const rotatingFiles = {
     'boot-online', // tutorial
     'one-machine/authorities', // tutorial
     'one-machine/compose', // tutorial
+    'one-machine/screen', // tutorial
     'scenarios/application', // demo
     'scenarios/installed', // hosts/updates
     'torn-table', // data-partition

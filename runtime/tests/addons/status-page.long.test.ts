@@ -2,11 +2,13 @@
  * Follows a shop on one local node through its screen, its status page and the dashboard, in Chromium. With
  * TRIVET_SCREENSHOTS=DIRECTORY, it also takes the pictures of the manual.
  */
+import { execFileSync } from 'node:child_process';
+import { rmSync, writeFileSync } from 'node:fs';
 import t from 'tap';
 import { bucketKey, startSeaweed, withSeaweed } from '../../../image/fleet/testing/seaweed.ts';
 import { addresses } from '../../../image/local/up/cluster-plan.ts';
 import { operatorWords, trivetOn } from '../../../image/local/up/testing/local-commands.ts';
-import { withNodes } from '../../../image/local/up/testing/up-cluster.ts';
+import { upCluster, withNodes } from '../../../image/local/up/testing/up-cluster.ts';
 import { runScript } from '../../base/private-host/private-host.ts';
 import {
   go,
@@ -18,13 +20,18 @@ import {
 } from '../../components/dashboard/testing/browser.ts';
 import { kubectlCommand, runtimeCommand } from '../../testing/commands.ts';
 import { until } from '../../testing/until.ts';
-import { upShop } from './testing/shop-site.ts';
+import { writeShop } from './testing/shop-site.ts';
 
 const timeout = 900_000;
 t.setTimeout(timeout);
 
 t.test('a shop on a single machine', { ...withNodes, timeout }, async (t) => {
-  const { nodes, network, endpoints, paths, kubectl } = await upShop(t);
+  const { nodes, network, endpoints, paths, kubectl } = await upCluster(
+    t,
+    1,
+    'shop',
+    writeShop(t.testdir({})),
+  );
   const node = nodes[0]!;
   const trivet = (line: string) =>
     runtimeCommand.output([...line.split(' '), ...operatorWords({ endpoints, paths })]);
@@ -39,11 +46,10 @@ t.test('a shop on a single machine', { ...withNodes, timeout }, async (t) => {
     );
   const serves = async () =>
     (await runScript(network.host, `wget -q -T 3 -O - http://${node.address}:8080 || true`)) === 'open';
-  const inVolume = (script: string) =>
-    runScript(
-      node.host,
-      `cd "$(dirname "$(find /var/lib/trivet -path '*claims*' -name index.html)")" && ${script}`,
-    );
+  const brokenMark = () =>
+    execFileSync('find', [node.disk, '-path', '*/claims/*', '-name', 'index.html'], {
+      encoding: 'utf8',
+    }).replace(/index.html\n.*/s, 'broken');
   const apply = (object: object) => kubectl(['apply', '-f', '-'], JSON.stringify(object));
 
   await says('<h1>Working', 240);
@@ -130,7 +136,7 @@ t.test('a shop on a single machine', { ...withNodes, timeout }, async (t) => {
   });
 
   await t.test('a crash loop never looks well, and its log stays off the page', async (t) => {
-    await inVolume('touch broken');
+    writeFileSync(brokenMark(), '');
     const restarts = async () => Number(await kubectl(['get', 'pods', '-o', 'jsonpath={..restartCount}']));
     await says('is down');
     await until('a short run has ended', async () => (await restarts()) >= 2, 120);
@@ -150,7 +156,7 @@ t.test('a shop on a single machine', { ...withNodes, timeout }, async (t) => {
       [...seen].filter((text) => !/is down|needs? attention/.test(text)),
       [],
     );
-    await inVolume('rm broken');
+    rmSync(brokenMark());
     await kubectl(['delete', 'pods', '--all']);
     await says('<h1>Working');
   });

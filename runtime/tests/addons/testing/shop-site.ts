@@ -1,7 +1,5 @@
-/** A shop on one local node, from a Compose project, for the tests of the screen, its page and the dashboard. */
+/** A shop from a Compose project, for the tests of the screen, its page and the dashboard. */
 import { writeFileSync } from 'node:fs';
-import type { Test } from 'tap';
-import { upCluster } from '../../../../image/local/up/testing/up-cluster.ts';
 
 /** The till ends two seconds after its start while its volume has the file `broken`. */
 const compose = `services:
@@ -24,8 +22,9 @@ const compose = `services:
 volumes: { sales: {} }
 `;
 
-export function upShop(t: Test) {
-  const folder = t.testdir({ 'compose.yaml': compose });
+/** Returns the path of the recipe. @param more further fields of the recipe */
+export function writeShop(folder: string, more: object = {}): string {
+  writeFileSync(`${folder}/compose.yaml`, compose);
   const box = {
     name: 'box',
     reference: 'trivet.local/box:1',
@@ -39,6 +38,6 @@ export function upShop(t: Test) {
     images: [box],
     addons: { 'status-page': {}, dashboard: {} },
   };
-  writeFileSync(`${folder}/shop.yaml`, JSON.stringify(recipe));
-  return upCluster(t, 1, 'shop', `${folder}/shop.yaml`);
+  writeFileSync(`${folder}/shop.yaml`, JSON.stringify({ ...recipe, ...more }));
+  return `${folder}/shop.yaml`;
 }
