@@ -12,7 +12,12 @@ import {
   selectedNodeAnnotation,
 } from '../../kubernetes/controllers/volumes/external-volumes.ts';
 import { holderOf } from '../../kubernetes/controllers/volumes/find-volume.ts';
-import { explainLoss, isLocalVolume, isLost } from '../../kubernetes/controllers/volumes/local-state.ts';
+import {
+  enforceAnnotation,
+  explainLoss,
+  isLocalVolume,
+  isLost,
+} from '../../kubernetes/controllers/volumes/local-state.ts';
 import {
   type Copy,
   type ReplicationState,
@@ -23,7 +28,7 @@ import type { VolumeStats } from '../../kubernetes/node/stats/storage-use.ts';
 import { ownerOf } from '../problems/application-problems.ts';
 import type { Rights } from '../site-copy/rights.ts';
 import type { State } from '../site-copy/state.ts';
-import type { Measured } from './volume-room.ts';
+import type { Measured, Size } from './volume-room.ts';
 import type { CopyView, VolumeView } from './volume-view.ts';
 
 /** The part of a node's page `stats/summary` that has the use of volumes. */
@@ -58,7 +63,7 @@ export function describeVolumes(rights: Rights, members: Members): readonly Volu
       name: metadata.name ?? '',
       volume: volume?.metadata.name ?? '',
       node: nodeOf(volume) ?? pods[0]?.spec?.nodeName ?? metadata.annotations?.[selectedNodeAnnotation] ?? '',
-      sizeBytes: sizeOf(claim),
+      ...sizeOf(claim),
       storageClass: spec?.storageClassName ?? '',
       users: [...new Set(pods.map((pod) => ownerOf(pod).name))],
       ...(status?.phase === 'Bound' || (volume && isLost(volume))
@@ -71,8 +76,9 @@ export function describeVolumes(rights: Rights, members: Members): readonly Volu
   return [...claimed, ...others.map((volume) => describeUnclaimed(volume, members))];
 }
 
-export function sizeOf({ spec, status }: ClaimObject): number {
-  return bytesOf(status?.capacity?.storage ?? spec?.resources?.requests?.storage);
+export function sizeOf({ metadata, spec, status }: ClaimObject): Size {
+  const sizeBytes = bytesOf(status?.capacity?.storage ?? spec?.resources?.requests?.storage);
+  return { sizeBytes, ...(metadata.annotations?.[enforceAnnotation] === 'false' && { isUnlimited: true }) };
 }
 
 /** Reads the use of claims, by `NAMESPACE/NAME`, from the nodes' pages `stats/summary`. */

@@ -25,10 +25,11 @@ export function fillingFinder(store: Pick<Store, 'range'>, clock: Clock) {
     for (const { pod } of sources.records.running().filter(({ pod }) => isWatched(pod)))
       for (const { name, persistentVolumeClaim: claim } of pod.spec?.volumes ?? []) {
         const key = `${pod.metadata?.namespace}/${claim?.claimName}`;
-        const [sizeBytes, provided] = [claim && sizes.get(key), sources.volumesOf(pod).get(name)];
-        if (!sizeBytes || !provided || provided.isReadOnly) continue;
-        const stats = await storage.ofLargeVolume(sources, provided, fillingShare * sizeBytes, sizeBytes);
-        const room = stats && roomOf(stats, sizeBytes);
+        const [size, provided] = [claim && sizes.get(key), sources.volumesOf(pod).get(name)];
+        if (!size?.sizeBytes || !provided || provided.isReadOnly) continue;
+        const minBytes = size.isUnlimited ? Infinity : fillingShare * size.sizeBytes;
+        const stats = await storage.ofLargeVolume(sources, provided, minBytes, size.sizeBytes);
+        const room = stats && roomOf(stats, size);
         if (room && !room.isOfDisk && room.share >= fillingShare) found.set(key, problemFor(key, room));
       }
     return [...found.values()];

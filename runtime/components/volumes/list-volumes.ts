@@ -45,7 +45,7 @@ export async function listVolumes(services: Services): Promise<VolumesAnswer> {
   return {
     volumes: volumes.map((one) => {
       const measured = used.get(`${one.namespace}/${one.name}`);
-      const room = measured && roomOf(measured, one.sizeBytes);
+      const room = measured && roomOf(measured, one);
       return {
         ...one,
         usedBytes: room?.usedBytes ?? null,

@@ -7,6 +7,12 @@ export interface Measured {
   readonly capacityBytes: number;
 }
 
+export interface Size {
+  readonly sizeBytes: number;
+  /** Set if the size is no limit, as for a Compose volume. A file system of that size still is one. */
+  readonly isUnlimited?: boolean;
+}
+
 export interface Room {
   readonly usedBytes: number;
   readonly freeBytes: number;
@@ -19,9 +25,12 @@ export interface Room {
 /** From this share on, meters are coloured, and `VolumeFilling` is reported. */
 export const fillingShare = 0.85;
 
-export function roomOf({ usedBytes, availableBytes, capacityBytes }: Measured, sizeBytes: number): Room {
+export function roomOf(
+  { usedBytes, availableBytes, capacityBytes }: Measured,
+  { sizeBytes, isUnlimited }: Size,
+): Room {
   const ofSize = Math.max(0, sizeBytes - usedBytes);
-  if (ofSize <= availableBytes)
+  if (ofSize <= availableBytes && !isUnlimited)
     return {
       usedBytes,
       freeBytes: ofSize,

@@ -1,5 +1,6 @@
 /** A volume as `trivet volumes` and the dashboard show it. */
 import type { State } from '../site-copy/state.ts';
+import type { Size } from './volume-room.ts';
 
 export interface CopyView {
   readonly node: string;
@@ -7,7 +8,7 @@ export interface CopyView {
   readonly notes: readonly string[];
 }
 
-export interface VolumeView {
+export interface VolumeView extends Size {
   /** '' for a PersistentVolume without a claim. `name` is then its own. */
   readonly namespace: string;
   readonly name: string;
@@ -19,7 +20,6 @@ export interface VolumeView {
   readonly copies: readonly CopyView[];
   /** The CSI driver that keeps the data. */
   readonly driver?: string;
-  readonly sizeBytes: number;
   readonly node: string;
   readonly storageClass: string;
   readonly users: readonly string[];

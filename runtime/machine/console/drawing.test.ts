@@ -86,6 +86,7 @@ for (const rows of [25, 30, 48])
     terminal.write(drawOnTerminal(['name: a'], after, size));
     t.same(terminal.rows.slice(0, 4), ['name: a', '', '', ''], 'the old lines are erased');
     terminal.write(leaveTerminal(size));
+    t.equal(terminal.rows[0], 'This machine is stopping or updating.', 'an old headline does not stay');
     for (let i = 0; i < 3; i += 1) terminal.write(`stop ${i}\n`);
     t.match(terminal.rows.join('\n'), /--- the status above is from before.*---\n[\s\S]*stop 2/);
   });

@@ -63,8 +63,9 @@ function highlighted(line: string): string {
 /** Returns the text that lets messages scroll over the whole terminal again, and marks the status as old. */
 export function leaveTerminal(terminal: ScreenSize): string {
   const { rows } = screenSizeOn(terminal);
+  const headline = `${sequence}1;1H${highlighted('This machine is stopping or updating.')}`;
   const note = `${sequence}${rows + 1};1H${sequence}K--- the status above is from before this machine stopped ---`;
-  return `${saveCursor}${note}${sequence}r${restoreCursor}`;
+  return `${saveCursor}${headline}${note}${sequence}r${restoreCursor}`;
 }
 
 /**

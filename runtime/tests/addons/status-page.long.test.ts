@@ -137,7 +137,8 @@ t.test('a shop on a single machine', { ...withNodes, timeout }, async (t) => {
 
   await t.test('a crash loop never looks well, and its log stays off the page', async (t) => {
     writeFileSync(brokenMark(), '');
-    const restarts = async () => Number(await kubectl(['get', 'pods', '-o', 'jsonpath={..restartCount}']));
+    const restarts = async () =>
+      Number(await kubectl(['get', 'pods', '-o', 'jsonpath={..containerStatuses[0].restartCount}']));
     await says('is down');
     await until('a short run has ended', async () => (await restarts()) >= 2, 120);
     await sees(page, /is down.*Code for your support: ApplicationDown/);
