@@ -93,8 +93,12 @@ async function boot(): Promise<void> {
 /** Joins the set-up network, opens the page and enters the label's password. */
 async function logIn() {
   await run(`sh /run/start-phone setup-oslo-1 ${label}`);
-  await until(/lease 192\.168\.77\.\d+ router 192\.168\.77\.1 dns 192\.168\.77\.1/, () =>
-    inPhone('udhcpc -i wlan2 -n -q -t 3 -s /usr/lib/take-lease'),
+  // The network can pause until the first request has arrived.
+  await until(
+    /lease 192\.168\.77\.\d+ router 192\.168\.77\.1 dns 192\.168\.77\.1.*Network of oslo-1/s,
+    async () =>
+      (await inPhone('udhcpc -i wlan2 -n -q -t 3 -s /usr/lib/take-lease')) +
+      (await inPhone('wget -q -T 5 -O - http://192.168.77.1/generate_204')),
   );
   const page = await openPage(browser, `http://127.0.0.1:${phonePort}/`, faults);
   await page.getByLabel('Password on the machine’s label').fill(label);

@@ -18,7 +18,7 @@ import { uplinkNetworkName } from '../../config/machine/uplink-files.ts';
 import { probe } from '../uplink/observe-uplinks.ts';
 import { runProgram } from '../uplink/run-program.ts';
 import type { Links } from './network-changes.ts';
-import { type OpenPage, openPageFile, pageAddresses, runDirectory } from './open-page.ts';
+import { type OpenPage, pageAddresses, runDirectory } from './open-page.ts';
 import {
   accessPointFiles,
   type CableFile,
@@ -62,10 +62,9 @@ export class MachineLinks implements Links {
       ...(page?.ssid ? accessPointFiles(page.ssid, this.#password) : []),
     ];
     // The filter is there for as long as the set-up network.
-    if (page) await this.#filter(pageRules(page));
-    await applyFiles(new Map(wanted.map((file) => [file.path, file])), Boolean(page));
-    if (page) replaceFile(openPageFile, JSON.stringify(page), 0o644);
-    else await this.#filter(noPageRules);
+    if (page?.ssid) await this.#filter(pageRules(page));
+    await applyFiles(new Map(wanted.map((file) => [file.path, file])), Boolean(page?.ssid));
+    await this.#filter(page ? pageRules(page) : noPageRules);
   }
 
   async observe(probes: readonly string[] = []): Promise<Contact> {
@@ -113,11 +112,11 @@ export class MachineLinks implements Links {
   }
 }
 
-async function applyFiles(wanted: ReadonlyMap<string, SettingsFile>, opensPage: boolean): Promise<void> {
+async function applyFiles(wanted: ReadonlyMap<string, SettingsFile>, takesRadio: boolean): Promise<void> {
   const wasUnfinished = existsSync(unfinishedFile);
   const services = Object.entries(ownFiles);
   // The DHCP server must run only while the radio is away from the site's network.
-  for (const [command, patterns] of opensPage ? services.toReversed() : services) {
+  for (const [command, patterns] of takesRadio ? services.toReversed() : services) {
     const own = [...wanted.keys()].filter((file) => patterns.some((one) => path.matchesGlob(file, one)));
     const changed = [...new Set([...globSync(patterns), ...own])].filter(
       (file) => readTextIfPresent(file) !== (wanted.get(file)?.content ?? null),

@@ -10,7 +10,14 @@ function openShop(t: Test) {
   const visitor = { at: -Infinity, changes: [] as NetworkFields[] };
   const page = { takeChange: () => visitor.changes.shift() ?? null, visitedAt: () => visitor.at * 1_000 };
   const offer = () =>
-    offerPage({ ...shop.context, changes, page, ssid: 'setup-1', followRequest: async () => {} });
+    offerPage({
+      ...shop.context,
+      changes,
+      page,
+      ssid: 'setup-1',
+      announce: () => {},
+      followRequest: async () => {},
+    });
   return { shop, changes, visitor, offer };
 }
 
@@ -22,8 +29,7 @@ t.test('the page closes after 15 minutes, also while somebody keeps visiting it'
   };
   await offer();
   t.ok(shop.seconds >= 900 && shop.seconds < 930, `${shop.seconds} s`);
-  t.equal(shop.page, undefined);
-  t.match(shop.lines, [/join the Wi-Fi network "setup-1" with a phone, and open http:\/\/192.168.77.1\./]);
+  t.equal(shop.page?.ssid, null);
 });
 
 t.test('the radio returns within two minutes to a network that comes back', async (t) => {
@@ -33,7 +39,7 @@ t.test('the radio returns within two minutes to a network that comes back', asyn
       if (shop.seconds >= backAt) shop.routerPassword = 'old password';
     };
     await offer();
-    t.ok(shop.seconds - backAt < 120 && !shop.page, `back at ${backAt} s, closed at ${shop.seconds} s`);
+    t.ok(shop.seconds - backAt < 120 && !shop.page?.ssid, `back at ${backAt} s, closed at ${shop.seconds} s`);
   }
 });
 
@@ -43,14 +49,14 @@ t.test('a radio that connects the machines of a cluster is not taken', async (t)
   const seen = new Set<unknown>();
   shop.onTime = () => void seen.add(shop.page?.ssid);
   await offer();
-  t.strictSame(seen, new Set([null, undefined]));
+  t.strictSame(seen, new Set([null]));
 });
 
 t.test('the page returns after a wrong password, and closes after the right one', async (t) => {
   const { shop, visitor, offer } = openShop(t);
   visitor.changes.push({ wifi: wifiWith('wrong password') }, { wifi: wifiWith('new password') });
   await offer();
-  t.match(shop.lines, [/setup-1/, /tries/, /as before/, /tries/, /have passed/]);
+  t.match(shop.lines, [/tries/, /as before/, /tries/, /have passed/]);
   t.match(shop.savedText, 'new password');
   t.ok(shop.seconds < 120);
 });

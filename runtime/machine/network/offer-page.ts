@@ -5,7 +5,7 @@
 import { pause } from '../../base/clock.ts';
 import type { NetworkFields } from '../../config/machine/site-network.ts';
 import { joinMilliseconds, type NetworkChanges, type NetworkContext } from './network-changes.ts';
-import { describePage, type OpenPage } from './open-page.ts';
+import type { OpenPage } from './open-page.ts';
 import type { Contact } from './plan-change.ts';
 
 export interface Page {
@@ -19,6 +19,8 @@ export interface Offer extends NetworkContext {
   readonly changes: NetworkChanges;
   readonly page: Page;
   readonly ssid: string;
+  /** Tells the agent how people reach the page. It is called in every round. */
+  readonly announce: (open: OpenPage) => void;
   /** Tries a request of the cluster, if there is one. */
   readonly followRequest: () => Promise<void>;
 }
@@ -40,22 +42,18 @@ const never = new AbortController().signal;
 
 /** Resolves when the machine has contact again, or the time is over. The caller then closes the page. */
 export async function offerPage(offer: Offer): Promise<void> {
-  const { changes, links, clock, log } = offer;
+  const { changes, links, clock } = offer;
   let [closesAt, retriesAt] = [clock.now() + milliseconds.open, clock.now() + milliseconds.betweenRetries];
-  let told = '';
-  const tell = (open: OpenPage): void => {
-    if (told !== describePage(open)) log(describePage(open));
-    told = describePage(open);
-  };
   for (let contact = await links.observe(); !isBack(contact) && clock.now() < closesAt;) {
     // A radio through which the cluster's machines still reach each other is not taken.
     const ssid = links.hasRadio() && !contact.has('radio') ? offer.ssid : null;
-    const fields = await awaitChange(offer, ssid, closesAt, tell);
-    await links.use(changes.settings.network);
+    const fields = await awaitChange(offer, ssid, closesAt);
     if (fields !== null) {
       if (await changes.enter(fields)) return;
       closesAt = Math.max(closesAt, clock.now() + milliseconds.afterFailure);
+      continue;
     }
+    await links.use(changes.settings.network, { ssid: null, leased: links.leasedAddress() });
     await offer.followRequest();
     contact = await search(offer);
     if (contact.has('contact') || clock.now() < retriesAt) continue;
@@ -71,16 +69,15 @@ function isBack(contact: Contact): boolean {
 
 /** Serves the page until a change arrives, or until it is time to look for the network. */
 async function awaitChange(
-  { changes, page, links, clock }: Offer,
+  { changes, page, links, clock, announce }: Offer,
   ssid: string | null,
   closesAt: number,
-  tell: (open: OpenPage) => void,
 ): Promise<NetworkFields | null> {
   const looksAt = clock.now() + milliseconds.betweenLooks;
   while (clock.now() < Math.min(closesAt, Math.max(looksAt, page.visitedAt() + milliseconds.visit))) {
     const open = { ssid, leased: links.leasedAddress() };
     await links.use(changes.settings.network, open);
-    tell(open);
+    announce(open);
     const fields = page.takeChange();
     // The pause also lets the answer to a change reach the phone.
     await pause(clock, milliseconds.round, never);

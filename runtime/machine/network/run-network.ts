@@ -7,13 +7,15 @@ import { hostname } from 'node:os';
 import { readBootId } from '../../base/boot-id.ts';
 import { realClock } from '../../base/clock.ts';
 import { readRunFile } from '../../base/files/checked-json.ts';
+import { readTextIfPresent } from '../../base/files/durable.ts';
 import { setUpMarks } from '../../config/machine/network-files.ts';
+import { replaceFile } from '../../config/machine/set-up-machine.ts';
 import { runProgram } from '../uplink/run-program.ts';
 import { MachineLinks } from './machine-links.ts';
 import { NetworkChanges, type NetworkContext } from './network-changes.ts';
 import { networkPaths, requestSchema } from './network-state.ts';
 import { offerPage } from './offer-page.ts';
-import { openPageFile, runDirectory } from './open-page.ts';
+import { describePage, type OpenPage, openPageFile, runDirectory } from './open-page.ts';
 import { catchNames } from './page/catch-names.ts';
 import { SetUpPage } from './page/set-up-page.ts';
 import { pagePort } from './page-files.ts';
@@ -54,9 +56,15 @@ export async function runNetwork(): Promise<void> {
   {
     await using _page = await page.listen(pagePort, '0.0.0.0');
     await using _names = await catchNames(pagePort, '0.0.0.0');
-    await offerPage({ ...context, changes, page, ssid, followRequest });
+    await offerPage({ ...context, changes, page, ssid, announce, followRequest });
   }
   await links.use(changes.settings.network);
   for (const file of [openPageFile, marks.alone]) rmSync(file, { force: true });
   context.log('The set-up page is closed.');
+}
+
+function announce(open: OpenPage): void {
+  if (readTextIfPresent(openPageFile) === JSON.stringify(open)) return;
+  replaceFile(openPageFile, JSON.stringify(open), 0o644);
+  process.stdout.write(`${describePage(open)}\n`);
 }
