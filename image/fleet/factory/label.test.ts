@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import t from 'tap';
 import { drawLabel, qrText } from './label.ts';
+import { makeSetUp } from './set-up-password.ts';
 import { modulesOfSvg, readQr } from './testing/read-qr.ts';
 
 function device(seed: number) {
@@ -36,7 +37,8 @@ t.test('drawLabel also prints the data as text, and escapes &, < and > in a seri
 });
 
 t.test('drawLabel keeps the longest names and serial numbers on the label', async (t) => {
-  const label = drawLabel({ ...device(1), name: 'n'.repeat(63), serial: 's'.repeat(64) });
+  const long = { ...device(1), name: 'n'.repeat(63), serial: 's'.repeat(64) };
+  const label = drawLabel(long, makeSetUp(long));
   const lines = [...label.matchAll(/<text x="([\d.]+)" y="([\d.]+)" font-size="([\d.]+)">([^<]*)</g)];
   t.equal(
     lines

@@ -45,8 +45,9 @@ export function drawLabel(device: BatchDevice, setUp: SetUp | null = null): stri
     ...(setUp === null ? [] : [{ text: `Password ${setUp.password}`, size: 2.2 }]),
   ].flatMap((line) => fit(line, width - side - 3 * margin));
   let y = margin + 1;
-  // Long names bring the lines closer together.
-  const spacing = Math.min(1.3, (height - 0.5 - y) / lines.reduce((sum, { size }) => sum + size, 0));
+  // With the set-up lines, long names bring the lines closer together.
+  const fitting = (height - 1 - y) / lines.reduce((sum, { size }) => sum + size, 0);
+  const spacing = setUp === null ? 1.3 : Math.min(1.3, fitting);
   const texts = lines.map(({ text, size }) => {
     y += size * spacing;
     return `<text x="${side + 2 * margin}" y="${round(y)}" font-size="${size}">${escapeXml(text)}</text>`;

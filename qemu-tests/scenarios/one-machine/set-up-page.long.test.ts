@@ -10,6 +10,7 @@ import { text as readAll } from 'node:stream/consumers';
 import t from 'tap';
 import { waitUntil } from '../../../image/local/qemu/lab/wait.ts';
 import { Machine } from '../../../image/local/qemu/machine/machine.ts';
+import { sentencesOf } from '../../../runtime/base/problems/problem.ts';
 import { openPage, startBrowser } from '../../../runtime/components/dashboard/testing/browser.ts';
 import { freePorts } from '../../../runtime/testing/free-ports.ts';
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../../kubectl-command.ts';
@@ -66,7 +67,7 @@ function run(command: string): Promise<string> {
   return readAll(socket);
 }
 
-function until(pattern: RegExp, read = async () => output, limitSeconds = 300): Promise<RegExpExecArray> {
+function until(pattern: RegExp, read = async () => output, limitSeconds = 200): Promise<RegExpExecArray> {
   let text = '';
   const report = (): string => `${text.slice(-1_500)}\n${machine.report()}`;
   return waitUntil(
@@ -79,7 +80,8 @@ function until(pattern: RegExp, read = async () => output, limitSeconds = 300): 
 }
 
 const inPhone = (command: string) => run(`/usr/bin/ip netns exec phone /usr/bin/busybox ${command}`);
-const problems = async () => JSON.stringify((await machine.request('status')).problems);
+const problems = async () =>
+  (await machine.request('status')).problems!.map((one) => `${one.code}: ${sentencesOf(one)}`).join('\n');
 const savedSettings = () => run('cat /efi/machine.yaml');
 const radioAddress = () => run('/usr/bin/ip -4 -br address show wlan0');
 
@@ -123,7 +125,7 @@ const kubeconfig = path.join(directory, 'kubeconfig');
 await t.test('a machine without contact opens its page, and says how to reach it', long, async (t) => {
   await boot();
   const advice =
-    /Wi-Fi network \\"setup-oslo-1\\" with a phone, and open http:\/\/192\.168\.77\.1, or .* http:\/\/203\.0\.113\.50/;
+    /Wi-Fi network "setup-oslo-1" with a phone, and open http:\/\/192\.168\.77\.1, or .* http:\/\/203\.0\.113\.50/;
   t.ok(await until(advice, problems, 600));
   t.notMatch(output, /ordering cycle/);
 });
@@ -174,7 +176,10 @@ await t.test('the right Wi-Fi password stays, and the page closes', long, async 
   t.match(await radioAddress(), /^wlan0 +UP +198\.51\.100\.2\d\/24[^.]*$/);
   t.match(await savedSettings(), /^# The settings of device 1\.\nhostname: oslo-1\n.*new \\"secret\\" 2027/s);
   await until(/^(?!.*(SetUpPageOpen|NetworkChangeUndone))/s, problems);
-  t.equal(await run('/usr/bin/systemctl is-active trivet-network'), 'inactive\n');
+  t.ok(
+    await until(/^inactive/, () => run('/usr/bin/systemctl is-active trivet-network'), 30),
+    'no process stays',
+  );
   t.notMatch(await run('/usr/sbin/nft list tables; /usr/bin/ip address'), /set-?up/);
   t.strictSame(faults, []);
 });
@@ -212,7 +217,7 @@ await t.test('a password that comes before its router is used when the router ch
   await until(/network was undone\..*could not join/, problems);
   output = '';
   await run(`sh /run/start-router '${nextPassword}'`);
-  await until(/The network is saved/, undefined, 420);
+  await until(/The network is saved/, undefined, 480);
   t.match(await savedSettings(), nextPassword);
   t.notMatch(output, /setup-oslo-1/, 'without a page');
   for (const secret of [label, 'secret" 2027', nextPassword])

@@ -15,6 +15,10 @@ export const network = {
       command: 'trivet logs system',
       help: '[A change of the network](changing-networks.md#the-trial) went back. Correct or remove it, unless the router will change soon.',
     },
+    NetworkChangeWaits: {
+      delaySeconds: 600,
+      help: 'None of the servers that [the trial](changing-networks.md#the-trial) must reach answers. Repair the uplink, or correct `probes`.',
+    },
     NetworkChangeRefused: {
       help: '[`network.yaml`](changing-networks.md#from-head-office) has a fault, so no machine follows it. The message has the correction.',
     },

@@ -7,7 +7,7 @@ import { readBootId } from '../../base/boot-id.ts';
 import { pause } from '../../base/clock.ts';
 import { readTextIfPresent, writeFileDurably } from '../../base/files/durable.ts';
 import { existsSync, rmSync } from '../../base/host/files.ts';
-import { type Problem, problemIf, problemOf, thisNode } from '../../base/problems/problem.ts';
+import { type Problem, problemIf, thisNode } from '../../base/problems/problem.ts';
 import { repeat } from '../../base/repeat.ts';
 import { rule } from '../../kubernetes/apiserver/authorization/default-roles/role.ts';
 import { decodeFrom, entryFor } from '../../kubernetes/client/object-records.ts';
@@ -30,6 +30,8 @@ const passedOnRef = { ...wantedRef, name: 'trivet-wifi' };
 const everyMilliseconds = 20_000;
 /** All machines must have read a change before the first one leaves the old network and the quorum. */
 const spreadMilliseconds = 2 * everyMilliseconds;
+/** The pause before a request without a verdict is repeated, for example while the internet is down. */
+const againMilliseconds = 180_000;
 /** A change on the page that went back is reported for this time. */
 const pageFailureMilliseconds = 86_400_000;
 
@@ -44,6 +46,7 @@ export function start(context: ComponentContext, paths = networkPaths): RunningC
   const { client, clock, signal, members, nodeName } = context;
   const readState = () => networkStateRecord.decode(readTextIfPresent(paths.state));
   let fault: string | null = null;
+  let asked = { request: null as NetworkRequest | null, at: 0 };
 
   /** Publishes the Wi-Fi settings from this machine's page. @param replaces those of `network.yaml` */
   const passOn = async (replaces: unknown): Promise<void> => {
@@ -70,6 +73,8 @@ export function start(context: ComponentContext, paths = networkPaths): RunningC
     const passedOn = entered && isDeepStrictEqual(entered.replaces, planned.siteWifi) ? entered.wifi : null;
     const request = { fields: planned.fields, passedOn, probes: planned.probes };
     if (existsSync(paths.request) || !isDue(request, readState())) return;
+    if (isDeepStrictEqual(request, asked.request) && clock.now() < asked.at + againMilliseconds) return;
+    asked = { request, at: clock.now() };
     if (names.length > 1) await pause(clock, spreadMilliseconds, signal);
     if (!signal.aborted) writeFileDurably(paths.request, JSON.stringify(request));
   };
@@ -78,18 +83,18 @@ export function start(context: ComponentContext, paths = networkPaths): RunningC
   return {
     problems: () => [
       ...problemIf('NetworkChangeRefused', `Secret kube-system/${wantedRef.name}`, fault),
-      ...undoneChanges(readState(), clock.wallNow()),
+      ...problemsOfChanges(readState(), clock.wallNow()),
     ],
   };
 }
 
-/** A request that went back is not repeated, unless its trial was interrupted. */
+/** A request that went back is not repeated, but one without a verdict is. */
 function isDue(request: NetworkRequest, { accepted, waiting }: NetworkState): boolean {
   if (waiting === null) return !isDeepStrictEqual(request, accepted);
   return waiting.failure === null || !isDeepStrictEqual(request, waiting.request);
 }
 
-function undoneChanges({ waiting, pageFailure }: NetworkState, now: number): readonly Problem[] {
+function problemsOfChanges({ waiting, pageFailure }: NetworkState, now: number): readonly Problem[] {
   const isRecent =
     pageFailure !== null &&
     (pageFailure.bootId === null || pageFailure.bootId !== readBootId()) &&
@@ -97,5 +102,10 @@ function undoneChanges({ waiting, pageFailure }: NetworkState, now: number): rea
   const text = waiting?.failure
     ? `A change of the network was undone. ${waiting.failure} The machine tries the change again if it loses its contact.`
     : isRecent && `A change on the set-up page was undone. ${pageFailure.text}`;
-  return text ? [problemOf('NetworkChangeUndone', thisNode, text)] : [];
+  const waits =
+    'A change of the network waits for its trial. It needs the fleet’s bucket, or a server of "probes".';
+  return [
+    ...problemIf('NetworkChangeUndone', thisNode, text),
+    ...problemIf('NetworkChangeWaits', thisNode, waiting?.failure === null && waits),
+  ];
 }

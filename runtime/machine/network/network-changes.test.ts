@@ -37,15 +37,36 @@ t.test('a change that loses something goes back, and says what it lost', async (
   }
 });
 
-t.test('a change must keep the other machines, and needs no bucket that was away before', async (t) => {
+t.test('a change must keep the other machines', async (t) => {
   const shop = new FakeShop(t.testdir());
   shop.contact = ({ interfaces }) =>
-    new Set(['router', 'contact', ...(interfaces[0] ? [] : (['member'] as const))]);
+    new Set(['contact', 'server', ...(interfaces[0] ? [] : (['member'] as const))]);
   const changes = shop.boot();
   await changes.request(requestOf({ interfaces: fixed('192.0.2.1') }));
   t.match(changes.state.waiting?.failure, /No other machine/);
-  await changes.request(requestOf({ dns: ['192.0.2.53'] }));
-  t.equal(changes.state.waiting, null);
+});
+
+t.test('a change waits while the bucket is unreachable anyway', async (t) => {
+  const shop = new FakeShop(t.testdir());
+  shop.contact = () => new Set(['joined', 'router', 'contact']);
+  const changes = shop.boot();
+  for (const _ of [1, 2, 3, 4]) await changes.request(requestOf({ dns: ['192.0.2.53'] }));
+  t.strictSame([shop.lines, changes.state.waiting?.failure], [[], null]);
+  shop.contact = null;
+  t.ok(await changes.retry());
+});
+
+t.test('a wrong change does not pass because the router returns during its trial', async (t) => {
+  const shop = new FakeShop(t.testdir());
+  const changes = shop.boot();
+  await changes.request(requestOf({ dns: ['192.0.2.254'] }));
+  shop.routerPassword = 'the router is off';
+  shop.onTime = () => {
+    shop.routerPassword = 'old password';
+  };
+  t.notOk(await changes.retry());
+  t.strictSame([shop.savedText, shop.network.dns], [factorySettings, []]);
+  t.match(changes.state.waiting, { tries: 0, failure: /bucket/ });
 });
 
 t.test('an image without Wi-Fi refuses Wi-Fi networks', async (t) => {
@@ -77,6 +98,10 @@ t.test('a password that came before its router passes when the router has it', a
   shop.routerPassword = 'new password';
   t.ok(await shop.boot().retry());
   t.match(shop.savedText, 'new password');
+  await shop.boot().request({ ...requestOf({ wifi: wifiWith('next password') }), probes: [] });
+  shop.routerPassword = 'next password';
+  t.ok(await shop.boot().retry(), 'also without the internet');
+  t.has(shop.network, { wifi: wifiWith('next password') });
 });
 
 t.test('a password from the page is passed on, and outlasts other changes of head office', async (t) => {
@@ -93,7 +118,7 @@ t.test('a password from the page is passed on, and outlasts other changes of hea
 
 t.test('only a machine that uses Wi-Fi takes the password of another machine', async (t) => {
   const shop = new FakeShop(t.testdir());
-  shop.contact = () => new Set(['router', 'contact']);
+  shop.contact = () => new Set(['router', 'contact', 'server']);
   const changes = shop.boot();
   await changes.request(requestOf({}, wifiWith('new password')));
   t.match(shop.savedText, 'new password');

@@ -63,6 +63,10 @@ const maxTries = 3;
 const interrupted = 'The machine lost its power or restarted during the trial.';
 const never = new AbortController().signal;
 
+type Waiting = NonNullable<NetworkState['waiting']>;
+/** `undecided`: the old settings are in force, and nothing speaks against the request yet. */
+type Outcome = 'passed' | 'undecided' | { readonly failure: string };
+
 export class NetworkChanges {
   readonly #context: NetworkContext;
   #text: string;
@@ -89,51 +93,48 @@ export class NetworkChanges {
 
   /** Tries what the cluster asks for. */
   async request(request: NetworkRequest): Promise<void> {
-    const { waiting } = this.#state;
-    const tries = waiting && isDeepStrictEqual(waiting.request, request) ? waiting.tries : 0;
-    if (tries >= maxTries)
-      return this.#store({ waiting: { request, tries, failure: waiting?.failure ?? interrupted } });
-    this.#store({ waiting: { request, tries: tries + 1, failure: null } });
+    if (!isDeepStrictEqual(this.#state.waiting?.request, request))
+      this.#store({ waiting: { request, tries: 0, failure: null } });
     await this.retry();
   }
 
   /**
-   * Tries the request that went back again. Head office publishes a password before the router has it, so the
-   * request may be right by the time that the machine has lost its contact.
+   * Tries the request that has not passed yet. Head office publishes a password before the router has it, so
+   * a request that went back may be right by the time that the machine has lost its contact.
    * @returns whether it has passed
    */
   async retry(): Promise<boolean> {
     const { accepted, waiting } = this.#state;
     if (waiting === null) return false;
-    const { links } = this.#context;
-    const { request } = waiting;
-    const failure = await this.#try(
-      changedFields(accepted, request, this.usesWifi),
-      request.probes,
-      async (next) => signsToKeep(await links.observe(request.probes), next),
-    );
-    if (failure === null) this.#store({ accepted: request, waiting: null, pageFailure: null });
-    else if (failure !== waiting.failure) this.#store({ waiting: { ...waiting, failure } });
-    return failure === null;
+    const { request, tries } = waiting;
+    const fields = changedFields(accepted, request, this.usesWifi);
+    const fault = tries >= maxTries ? interrupted : this.findFault(fields);
+    const outcome: Outcome = fault === null ? await this.#tryRequest(fields, waiting) : { failure: fault };
+    if (outcome === 'passed') this.#store({ accepted: request, waiting: null, pageFailure: null });
+    else this.#store({ waiting: { ...waiting, ...(outcome !== 'undecided' && outcome) } });
+    return outcome === 'passed';
   }
 
   /** Tries what a person has entered on the page. @returns whether it has passed */
   async enter(fields: NetworkFields): Promise<boolean> {
-    const { clock, paths } = this.#context;
-    const failed = (text: string) => ({ pageFailure: { text, at: clock.wallNow(), bootId: null } });
-    this.#store({ pageFailure: { ...failed(interrupted).pageFailure, bootId: this.#context.bootId } });
-    const signs: Sign[] = fields.wifi === undefined ? ['contact'] : ['joined', 'contact'];
-    const failure = await this.#try(fields, [], async () => signs, true);
-    if (failure === null && fields.wifi !== undefined)
-      writeFileDurably(paths.toPassOn, toPassOnRecord.encode(fields.wifi as NetworkFields));
-    this.#store(failure === null ? { pageFailure: null } : failed(failure));
+    const { clock, paths, bootId } = this.#context;
+    this.#store({ pageFailure: { text: interrupted, at: clock.wallNow(), bootId } });
+    const failure = await this.#try(fields, fields.wifi === undefined ? ['contact'] : ['joined', 'contact']);
+    if (failure === null) {
+      await this.#keep(fields);
+      if (fields.wifi !== undefined)
+        writeFileDurably(paths.toPassOn, toPassOnRecord.encode(fields.wifi as NetworkFields));
+    }
+    this.#store({
+      pageFailure: failure === null ? null : { text: failure, at: clock.wallNow(), bootId: null },
+    });
     return failure === null;
   }
 
   /** Returns what is wrong with a change, without a trial; otherwise null. */
   findFault(fields: NetworkFields): string | null {
     try {
-      const { wifi } = settingsIn(withNetwork(this.#text, fields)).network;
+      const { wifi } = this.#networkWith(fields);
       const lacksWifi =
         fields.wifi !== undefined && wifi?.networks.length && this.#context.links.imageWifi === null;
       return lacksWifi
@@ -145,39 +146,67 @@ export class NetworkChanges {
     }
   }
 
-  /** @returns why the change went back; null if it stays */
+  async #tryRequest(fields: NetworkFields, waiting: Waiting): Promise<Outcome> {
+    const { links } = this.#context;
+    const { probes } = waiting.request;
+    const next = this.#networkWith(fields);
+    if (isDeepStrictEqual(machineNetworkFiles(this.settings.network), machineNetworkFiles(next)))
+      return 'passed';
+    const before = await links.observe(probes);
+    const signs = signsToKeep(before, { next, changesWifi: 'wifi' in fields, hasProbes: probes.length > 0 });
+    if (signs === null) return 'undecided';
+    this.#store({ waiting: { ...waiting, tries: waiting.tries + 1 } });
+    const failure = await this.#try(fields, signs, probes);
+    if (failure !== null) return { failure };
+    // The contact may only have come back by itself, as after a power cut, and the change may still be wrong.
+    if (!before.has('contact') && !(await links.observe(probes)).has('server')) {
+      await this.#switchTo(this.settings.network);
+      if ((await this.#watch(['contact'], [], joinMilliseconds)) === null) return 'undecided';
+      await this.#switchTo(next);
+    }
+    await this.#keep(fields);
+    return 'passed';
+  }
+
+  /** @returns why the change went back; null if it is still in force */
   async #try(
     fields: NetworkFields,
-    probes: readonly string[],
-    demand: (next: MachineSettings) => Promise<readonly Sign[]>,
-    needsProof = false,
+    signs: readonly Sign[],
+    probes: readonly string[] = [],
   ): Promise<string | null> {
-    const { links, paths, log, save } = this.#context;
-    const fault = this.findFault(fields);
-    if (fault !== null) return fault;
-    const text = withNetwork(this.#text, fields);
-    const [before, next] = [this.settings, settingsIn(text)];
-    const isSame = isDeepStrictEqual(machineNetworkFiles(before.network), machineNetworkFiles(next.network));
-    if (isSame && !needsProof) return null;
-    const signs = await demand(next);
+    const { links, log } = this.#context;
     log(`The machine tries new settings of its network: ${Object.keys(fields).join(', ')}.`);
-    await links.use(next.network);
-    await links.forgetNeighbours();
-    const failure = await this.#watch(signs, signs.includes('server') ? probes : []);
-    if (failure !== null) {
-      await links.use(before.network);
-      log(`The network is as before again. ${failure}`);
-      return failure;
-    }
-    writeFileDurably(paths.unsaved, text);
-    this.#text = text;
+    await this.#switchTo(this.#networkWith(fields));
+    const failure = await this.#watch(signs, signs.includes('server') ? probes : [], trialMilliseconds);
+    if (failure === null) return null;
+    await links.use(this.settings.network);
+    log(`The network is as before again. ${failure}`);
+    return failure;
+  }
+
+  async #keep(fields: NetworkFields): Promise<void> {
+    const { paths, log, save } = this.#context;
+    this.#text = withNetwork(this.#text, fields);
+    writeFileDurably(paths.unsaved, this.#text);
     log('The new settings of the network have passed their trial.');
     await save();
-    return null;
+  }
+
+  #networkWith(fields: NetworkFields): Network {
+    return settingsIn(withNetwork(this.#text, fields)).network;
+  }
+
+  async #switchTo(network: Network): Promise<void> {
+    await this.#context.links.use(network);
+    await this.#context.links.forgetNeighbours();
   }
 
   /** Two looks in a row must be good, because the first one may still see the old network. */
-  async #watch(signs: readonly Sign[], probes: readonly string[]): Promise<string | null> {
+  async #watch(
+    signs: readonly Sign[],
+    probes: readonly string[],
+    milliseconds: number,
+  ): Promise<string | null> {
     const { links, clock } = this.#context;
     const began = clock.now();
     for (let wasGood = false; ;) {
@@ -185,14 +214,16 @@ export class NetworkChanges {
       const now = await links.observe(probes);
       const loss = explainLoss(signs, now);
       if (loss === null && wasGood) return null;
-      const limit = signs.includes('joined') && !now.has('joined') ? joinMilliseconds : trialMilliseconds;
+      const limit = signs.includes('joined') && !now.has('joined') ? joinMilliseconds : milliseconds;
       if (loss !== null && clock.now() - began >= limit) return loss;
       wasGood = loss === null;
     }
   }
 
   #store(changes: Partial<NetworkState>): void {
-    this.#state = { ...this.#state, ...changes };
-    writeFileDurably(this.#context.paths.state, networkStateRecord.encode(this.#state));
+    const state = { ...this.#state, ...changes };
+    if (isDeepStrictEqual(state, this.#state)) return;
+    writeFileDurably(this.#context.paths.state, networkStateRecord.encode(state));
+    this.#state = state;
   }
 }

@@ -35,7 +35,7 @@ const stateSchema = z.object({
   waiting: z
     .object({
       request: requestSchema,
-      /** The number of trials that have begun. */
+      /** The number of trials that have begun, but not ended. */
       tries: z.int(),
       /** Why it went back, in full sentences; null until a trial has ended. */
       failure: z.string().nullable(),

@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isMap, parseDocument } from 'yaml';
 import { type MachineSettings, machineFileName } from '../../config/machine/machine-schema.ts';
+import type { Network } from '../../config/machine/network-schema.ts';
 import { readSettings } from '../../config/machine/read-settings.ts';
 import type { NetworkFields } from '../../config/machine/site-network.ts';
 import type { NetworkRequest } from './network-state.ts';
@@ -55,12 +56,25 @@ const losses = {
 } as const;
 export type Sign = keyof typeof losses;
 
-/** A change must keep what the machine has, and gain contact if it has none. */
-export function signsToKeep(before: Contact, { network }: MachineSettings): readonly Sign[] {
-  const leavesWifi = (network.wifi?.networks ?? []).length === 0;
-  return (Object.keys(losses) as Sign[]).filter(
-    (sign) => sign === 'contact' || (before.has(sign) && !(sign === 'joined' && leavesWifi)),
-  );
+/**
+ * A change must keep what the machine has, and gain contact if it has none. Returns null if the change must
+ * wait, because a wrong name server could not be noticed while the probes are unreachable anyway.
+ */
+export function signsToKeep(
+  before: Contact,
+  change: { readonly next: Network; readonly changesWifi: boolean; readonly hasProbes: boolean },
+): readonly Sign[] | null {
+  if (!before.has('contact')) return ['contact'];
+  const mayBringUplink = change.changesWifi && !before.has('joined');
+  if (change.hasProbes && !before.has('server') && !mayBringUplink) return null;
+  const demanded: Record<Sign, boolean> = {
+    joined: before.has('joined') && Boolean(change.next.wifi?.networks.length),
+    router: before.has('router'),
+    contact: true,
+    member: before.has('member'),
+    server: change.hasProbes,
+  };
+  return (Object.keys(losses) as Sign[]).filter((sign) => demanded[sign]);
 }
 
 /** Returns full sentences; null if nothing is missing. */
