@@ -63,7 +63,7 @@ const ofMachine = {
 };
 
 const ofApplication = {
-  down: ['critical', `The application, or a part of it, is down. It is restarted by itself. ${wait}`],
+  down: ['critical', `The application, or a part of it, is down. It restarts by itself. ${wait}`],
   starting: ['neutral', `The application is starting. Wait. ${wait}`],
   stopped: ['warning', 'The application, or a part of it, was stopped. If you need it, call your support.'],
   none: [
