@@ -129,7 +129,7 @@ t.test('a shop on a single machine', { ...withNodes, timeout }, async (t) => {
     await sees(dashboard, 'Memory');
     await dashboard.evaluate("document.documentElement.style.fontSize = '200%'");
     const overflowing =
-      "[...document.querySelectorAll('.meter, .meter span')].filter((one) => one.scrollWidth > one.clientWidth).length";
+      "[...document.querySelectorAll('.meter, .meter span, nav a')].filter((one) => one.scrollWidth > one.clientWidth).length";
     t.equal(await dashboard.evaluate(overflowing), 0);
     await dashboard.evaluate("document.documentElement.style.fontSize = ''");
     await go(dashboard, 'Overview');
