@@ -99,8 +99,7 @@ async function makeSites(recipeFile: string, file: string, directory: string, in
     process.stderr.write(
       `warning: the column ${JSON.stringify(heading)} is not used. For a label, begin its heading with "label".\n`,
     );
-  const { recipe, written } = await readWithSecret(recipeFile, keysOf(input));
-  const [cluster, hasSetUpPage] = [(written.cluster ?? {}) as ClusterSection, recipe.network.setUpPage];
+  const { cluster, hasSetUpPage } = await readShared(recipeFile, input);
   const key = await provideBatchKey(input.text('key') ?? defaultKeyFile);
   const files = await withProgress('sites written', (run) =>
     writeSiteBatches(sites, { ...run, directory, fleet, count, cluster, key, hasSetUpPage, now: new Date() }),
@@ -120,6 +119,12 @@ async function makeSites(recipeFile: string, file: string, directory: string, in
     sites: sites.map(({ name }) => name),
   };
   process.stdout.write(`${input.flag('json') ? JSON.stringify(facts, null, 2) : lines.join('\n')}\n`);
+}
+
+/** Returns the parts of the recipe that the bundles of all sites have. */
+export async function readShared(recipeFile: string, input: Input) {
+  const { recipe, written } = await readWithSecret(recipeFile, keysOf(input));
+  return { cluster: (written.cluster ?? {}) as ClusterSection, hasSetUpPage: recipe.network.setUpPage };
 }
 
 /** Shows the progress of `write`, and lets it clean up if the user interrupts it. */
@@ -170,7 +175,7 @@ async function readCluster(
   };
 }
 
-async function readList(
+export async function readList(
   file: string | undefined,
   what: string,
 ): Promise<{ file: string; text: string } | null> {
@@ -260,7 +265,7 @@ function showProgress(what: string): { show(done: number, total: number): void; 
   };
 }
 
-function wholeNumber(option: string, text: string | undefined): number | undefined {
+export function wholeNumber(option: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   const number = Number(text);
   if (Number.isSafeInteger(number) && number >= 1) return number;

@@ -158,12 +158,12 @@ function selectSites(fleet: Fleet, input: Input, names: Words): SiteEntry[] {
   return sites;
 }
 
-async function readCredentials(input: Input): Promise<NewCredentials> {
+export async function readCredentials(input: Input, out = `rotation-${Date.now()}`): Promise<NewCredentials> {
   const table = await readOption(input, 'credentials');
   const rows = table === null ? null : readSites(table, input.text('credentials') ?? '').sites;
   return {
     given: rows && new Map(rows.map(({ name, credential }) => [name, credential])),
-    out: input.text('out') ?? `rotation-${Date.now()}`,
+    out: input.text('out') ?? out,
   };
 }
 

@@ -86,6 +86,28 @@ export const keyOperations: readonly FleetOperation[] = [
     run: runner('revoke'),
   },
   {
+    usage: 'replace SITE',
+    summary: 'Prepare new machines for a dead or stolen site, which restore its last backup',
+    options: [
+      fleetOption,
+      newSecrets[0]!,
+      ['--out <path>', 'A new directory for the bundles and the credential (default: replacement-SITE-TIME)'],
+      ['--count <n>', 'The number of machines (default: as in the last report)'],
+      ['--sites <file>', 'The table of sites, for the network of the machines'],
+      ['--recipe <file>', 'The recipe with the section cluster, if the image lacks that'],
+      ['--key <file>', 'The key that signs batches (default: factory.key)'],
+      ['--keys <dir>', 'The directory with your operator key, which opens the backups'],
+      ['--hold', 'Let the machines wait for trivet fleet request SITE restore'],
+      withRule(['--empty', 'Start the application without the data of its backups'], {
+        excludes: ['--hold'],
+      }),
+      ['--cut-off', 'Replace the site although it has reported lately'],
+      force,
+    ],
+    examples: ['trivet fleet replace oslo --out oslo-new'],
+    run: async (input, args) => (await import('./fleet-replace.ts')).replaceCommand(input, args),
+  },
+  {
     usage: 'keys [ACTION] [SITE...]',
     summary: 'Show who has not confirmed new keys, sync to finish rotations, or pin machines',
     options: [fleetOption, label, withRule(force, { needs: ['keys sync', 'keys pin'] })],

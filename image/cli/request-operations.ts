@@ -76,14 +76,18 @@ export const requestOperations: readonly FleetOperation[] = [
   {
     usage: 'request SITE ACTION [VALUE]',
     summary:
-      'Ask a site for: support-bundle, restart, backup, update, pin VERSION, unpin, rollback [ORIGIN], open [MINUTES], close',
+      'Ask a site for: support-bundle, restart, backup, update, pin VERSION, unpin, rollback [ORIGIN], restore [BACKUP], start-empty, open [MINUTES], close',
     options: [
       ...sending.filter((option) => option !== timeout),
       withRule(timeout, { needs: ['--wait'] }),
       hours,
       ['--wait', 'Wait for the outcome'],
       ['--machine <name>', 'The machine (default, except for a restart: the one that reports)'],
-      ['--force', 'Restart at the cost of the quorum, retry a failed update, or roll back after a Job'],
+      ['--keys <dir>', 'For a restore: the directory with your operator key, which opens the backups'],
+      [
+        '--force',
+        'Restart at the cost of the quorum, retry a failed update, roll back after a Job, or restore a live copy',
+      ],
     ],
     examples: ['trivet fleet request oslo restart --machine oslo-2'],
     run: runner('request'),

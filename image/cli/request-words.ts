@@ -1,5 +1,6 @@
 /** Reads a request from the command line. All functions throw a `BuildError` for wrong usage. */
 import { maxOpenMinutes, usualOpenMinutes } from '../../runtime/admin/remote-access.ts';
+import { openCopies } from '../../runtime/cli/backup/open-repository.ts';
 import type { Input } from '../../runtime/cli/words/command.ts';
 import {
   maxStayMinutes,
@@ -18,6 +19,8 @@ const siteActions = [
   'pin',
   'unpin',
   'rollback',
+  'restore',
+  'start-empty',
   'open',
   'close',
 ];
@@ -28,10 +31,15 @@ const wrong = (text: string) => new BuildError('usage', text);
 export function readSiteRequest(input: Input, [action = '', value]: readonly string[]): WaitOptions {
   if (!siteActions.includes(action))
     throw wrong(`There is no request "${action}": use ${siteActions.join(', ')}.`);
-  if (input.flag('force') && !['restart', 'update', 'rollback'].includes(action))
+  if (input.flag('force') && !['restart', 'update', 'rollback', 'restore'].includes(action))
     throw wrong(`The request ${action} needs no --force.`);
+  if (input.flag('keys') && action !== 'restore') throw wrong(`The request ${action} needs no --keys.`);
   if (action === 'pin') return readOptions(input, action, { version: value ?? '' });
   if (action === 'rollback') return readOptions(input, action, { list: value });
+  if (action === 'restore') {
+    const options = readOptions(input, action, { backup: value });
+    return { ...options, openCopies: (copies) => openCopies(copies, input) };
+  }
   if (action === 'open') return readOpenRequest(input, value, 'The minutes');
   if (value === undefined) return readOptions(input, action, {});
   throw wrong(
@@ -104,6 +112,6 @@ function checkParameters(parameters: object): Parameters {
   const { data, error } = parametersSchema.safeParse(parameters);
   if (data) return data;
   const field = String(error.issues[0]?.path[0]);
-  const isArgument = ['kind', 'name', 'key', 'version', 'list'].includes(field);
+  const isArgument = ['kind', 'name', 'key', 'version', 'list', 'backup'].includes(field);
   throw wrong(`${isArgument ? 'The ' : '--'}${field} ${error.issues[0]?.message}.`);
 }

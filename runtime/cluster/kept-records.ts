@@ -28,14 +28,16 @@ export function keptByRecovery(view: StateView): readonly Kept[] {
 /**
  * The limits of enrolment stay behind, because they may admit only the lost machines. So does the choice of
  * disks, which may erase a disk of a new machine. An enrolment secret that was withdrawn stays withdrawn.
+ * @param mayBeStolen whether the old machines may be in other hands, so that the API needs new keys
  */
-export function keptByRestore(view: StateView): readonly Kept[] {
+export function keptByRestore(view: StateView, mayBeStolen = false): readonly Kept[] {
   const kept = Object.entries(parseSettings(readSettings(view).text) ?? {}).filter(
     ([name]) => !name.startsWith('cluster.enrolment.') && name !== 'node.disks',
   );
   const { closed } = readEnrolment(view).record;
   return [
     ...keptAlways(view),
+    ...(mayBeStolen && !view.get(apiKeysDueKey) ? [{ key: apiKeysDueKey, value: Uint8Array.of(1) }] : []),
     { key: settingsKeyOf('settings'), value: Buffer.from(encodeSettings(Object.fromEntries(kept))) },
     putRecord(enrolmentRecord, { ...firstRecord, closed: closed === 'time' ? null : closed }),
   ];

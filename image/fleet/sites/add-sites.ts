@@ -13,6 +13,7 @@ import { writeWhole } from '../factory/write-batch.ts';
 import { iamPolicyOf, seaweedIdentityOf } from './bucket-rights.ts';
 import { lockFleet, writeFleet } from './change-fleet.ts';
 import { type Fleet, fleetFiles } from './fleet-directory.ts';
+import { backupsEnabledIn } from './has-backups.ts';
 import { trustOf } from './keys/fleet-trust.ts';
 import type { NewSite } from './read-sites.ts';
 
@@ -39,11 +40,12 @@ export async function addSites(sites: readonly NewSite[], options: AddOptions): 
   if (taken !== undefined)
     throw new BuildError(
       'factory',
-      `${fleetFiles.list} has a site ${taken} already: choose another name. For a new key, run: trivet fleet rotate site-key ${taken}`,
+      `${fleetFiles.list} has a site ${taken} already: choose another name. To replace its machines, run: trivet fleet replace ${taken}`,
     );
   const bucket = new Bucket(fleet.nextBucket ?? fleet.bucket, null);
   const trust = trustOf(fleet);
-  const keys = sites.map((site) => keyFor(fleet, trust, site));
+  const hasBackups = backupsEnabledIn(directory);
+  const keys = sites.map((site) => keyFor(fleet, trust, { ...site, hasBackups: hasBackups(site) }));
   await writeWhole({ directory: out, signal }, async (unfinished) => {
     for (const [index, key] of keys.entries()) {
       const folder = path.join(unfinished, key.name);
@@ -62,6 +64,8 @@ export async function addSites(sites: readonly NewSite[], options: AddOptions): 
     name,
     labels,
     values: sites[index]!.values,
+    ...(writeDevices &&
+      Object.keys(sites[index]!.network ?? {}).length > 0 && { hasOwnNetwork: true as const }),
     signingKey,
     readerKey: reader.publicKey,
     ...((fleet.nextBucket || fleet.formerBuckets) && {
@@ -93,7 +97,12 @@ const descriptions = [
 export function keyFor(
   { bucket, nextBucket, fleetKey, readers }: Fleet,
   trust: Trust,
-  { name, labels, credential }: Pick<NewSite, 'name' | 'labels' | 'credential'>,
+  {
+    name,
+    labels,
+    credential,
+    hasBackups,
+  }: Pick<NewSite, 'name' | 'labels' | 'credential'> & Pick<SiteKey, 'hasBackups'>,
 ): SiteKey {
   const made = { id: randomBytes(10).toString('hex').toUpperCase(), secret: randomBytes(20).toString('hex') };
   const seed = randomBytes(32).toString('base64');
@@ -106,6 +115,7 @@ export function keyFor(
     credential: credential ?? made,
     labels,
     readers,
+    ...(hasBackups && { hasBackups }),
   });
 }
 

@@ -32,6 +32,8 @@ const siteSchema = z.strictObject({
   closed: z.strictObject({ until: z.iso.date().optional() }).optional(),
   /** From the table of sites. A dot in a name leads into a map. */
   values: z.record(z.string(), z.string()).optional(),
+  /** Whether its batch had network settings. They can be secret, so only the table of sites has them. */
+  hasOwnNetwork: z.literal(true).optional(),
   signingKey: publicKeySchema,
   readerKey: readerSchema,
   keys: siteKeysSchema.optional(),

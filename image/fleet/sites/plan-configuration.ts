@@ -17,7 +17,7 @@ import type { SiteEntry } from './fleet-directory.ts';
 export type Content = Omit<Configuration, 'revision' | 'source'>;
 
 /** Later folders override earlier ones. */
-export function foldersOf({ name, labels }: SiteEntry): readonly string[] {
+export function foldersOf({ name, labels }: Pick<SiteEntry, 'name' | 'labels'>): readonly string[] {
   return [
     'all',
     ...formatLabels(labels)

@@ -1,6 +1,7 @@
 /** Lets a member leave a cluster that a recovery or a restore has replaced. */
 
 import { monotonicNow } from '../../base/host/time.ts';
+import { isHeld } from '../../cluster/backup/held-cluster.ts';
 import { isOfMember } from '../../cluster/vouchers/admission.ts';
 import type { Charter } from '../../cluster/vouchers/proof.ts';
 import { followSuccessor } from '../damaged-data.ts';
@@ -27,16 +28,13 @@ export class Succession {
 
   /**
    * Moves this node from its old cluster to the successor cluster. The node moves only if the old cluster has
-   * no leader. Otherwise both clusters are alive, and a person must decide.
+   * no leader, or has only waited for that restore. Otherwise both clusters are alive, and a person must decide.
    */
   follow(successor: string, charter: Charter | null): void {
     const member = this.#node.member;
-    if (
-      member === null ||
-      member.leader() !== null ||
-      monotonicNow() - this.#lastLed < withoutLeaderMilliseconds
-    )
-      return;
+    if (member === null) return;
+    const isAlive = member.leader() !== null || monotonicNow() - this.#lastLed < withoutLeaderMilliseconds;
+    if (isAlive && !isHeld(member.view)) return;
     if (this.#node.guard?.mayFollow(successor, charter, (id) => isOfMember(member.view, id)) === false)
       return;
     this.#node.member = null;

@@ -13,6 +13,7 @@ import { messageOf } from '../../base/message-of.ts';
 import { protocol } from '../../base/protocol.ts';
 import { systemVersion } from '../../base/version.ts';
 import { within } from '../../base/within.ts';
+import { isHeld } from '../../cluster/backup/held-cluster.ts';
 import { upkeepMethods } from '../../cluster/backup/methods.ts';
 import { keptByRecovery, keptByRestore } from '../../cluster/kept-records.ts';
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
@@ -139,7 +140,7 @@ export class Upkeep {
 
   #requireBlank(replace: boolean): void {
     const { config, identity, member } = this.#node;
-    if (member === null) return;
+    if (member === null || isHeld(member.view)) return;
     const roster = readRoster(member.view);
     const isAlone = roster.length === 1 && roster[0]?.id === identity.id;
     if (isAlone && replace) return;
@@ -192,11 +193,14 @@ export class Upkeep {
       expectedNodes: cluster.expect,
       newUid: randomUUID,
     };
+    const { member } = this.#node;
+    // The other members of a held cluster follow its successor.
+    const predecessors = member !== null && isHeld(member.view) ? [member.clusterId] : [];
     const carryOver: RenewalOptions['carryOver'] = (old) => [
-      ...keptByRestore(old),
+      ...keptByRestore(old, predecessors.length > 0),
       ...siteChanges(old, site ?? null, apiKeys),
     ];
-    prepareRenewal(dataDirectory, self.id, { predecessors: [], apiKeys, carryOver });
+    prepareRenewal(dataDirectory, self.id, { predecessors, apiKeys, carryOver });
     this.#restart('The backup is in place: the agent starts again and begins the new cluster with it.');
     return { clusterName: cluster.name };
   }

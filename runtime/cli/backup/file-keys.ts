@@ -1,6 +1,6 @@
 /** Chooses the keys that encrypt and decrypt a backup file. */
 
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { Decrypter, Encrypter } from 'age-encryption';
 import { type AgentAddress, isAdminError } from '../../admin/client.ts';
@@ -13,7 +13,6 @@ import type { FileRecipients } from '../../cluster/backup/methods.ts';
 import { sealForOperator } from '../../cluster/backup/operator-copies.ts';
 import { siteKeyOf } from '../../cluster/keys/backup-keys.ts';
 import {
-  operatorDirectories,
   operatorKeyFile,
   personalDirectory,
   provideOperatorKey,
@@ -21,12 +20,12 @@ import {
 } from '../../cluster/operator/operator-key.ts';
 import { deriveSecretKeys } from '../../peers/secret.ts';
 import { keysOfSite, readCandidates } from '../clusters/candidates.ts';
-import { listRunning } from '../clusters/running-clusters.ts';
 import { localClusterBehind, remoteOf } from '../commands/reach-node.ts';
 import type { Input } from '../words/command.ts';
 import { CommandError, usageError } from '../words/command-error.ts';
 import { withAgent } from './connection.ts';
 import { readOption, readSecret } from './open-repository.ts';
+import { findOperatorKeys } from './operator-keys.ts';
 
 interface Encryption {
   readonly header: BackupHeader;
@@ -124,17 +123,6 @@ export function identitiesOf(input: Input, agent: () => AgentAddress): ReadingKe
     );
   };
   return { keys, passphrase, operators: isOperatorKey ? [text] : findOperatorKeys(input), findSiteKey };
-}
-
-function findOperatorKeys(input: Input): readonly string[] {
-  const folders = [
-    input.text('keys') ?? process.env.TRIVET_KEYS ?? [],
-    operatorDirectories(),
-    listRunning().map(({ keys }) => keys),
-  ];
-  return [...new Set(folders.flat())]
-    .filter((folder) => existsSync(path.join(folder, operatorKeyFile)))
-    .map((folder) => readFileSync(path.join(folder, operatorKeyFile), 'utf8'));
 }
 
 /** The library's errors are dropped, because they quote the key. */

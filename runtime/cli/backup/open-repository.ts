@@ -15,10 +15,10 @@ import {
 } from '../../components/backup/addon/declaration.ts';
 import { decodeText } from '../../config/decode-text.ts';
 import { readAwsProfile } from '../aws-profile.ts';
-import { localClusterOf, remoteOf } from '../commands/reach-node.ts';
 import type { Input } from '../words/command.ts';
 import { CommandError, usageError } from '../words/command-error.ts';
 import { noLimit } from './connection.ts';
+import { findOperatorKeys } from './operator-keys.ts';
 
 /** Returns null without `--from`. */
 export function repositoryOf(input: Input, environment = process.env): Repository | null {
@@ -57,11 +57,11 @@ export async function withPassword(
 
 /** Returns the password from the copy for this operator. */
 export function openCopies(copies: readonly string[], input: Input): string {
-  const { privateKey, file } = readOperatorKey(
-    input.text('keys') ?? remoteOf(input)?.keys ?? localClusterOf(input)?.keys ?? operatorDirectory(),
-  );
-  const password = openAsOperator(copies, privateKey);
-  if (password !== null) return password;
+  for (const privateKey of findOperatorKeys(input)) {
+    const password = openAsOperator(copies, privateKey);
+    if (password !== null) return password;
+  }
+  const { file } = readOperatorKey(input.text('keys') ?? operatorDirectory());
   throw new CommandError(
     `${file} does not open these backups: use the key of one of the site’s operators, or --password-file.`,
   );

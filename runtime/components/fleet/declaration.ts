@@ -55,6 +55,23 @@ export const fleet = {
     FleetSettingRefused: {
       help: 'The cluster has refused a setting of the fleet. Correct it, and publish again.',
     },
+    AwaitsBucket: {
+      severity: 'critical',
+      delaySeconds: 30,
+      help: "A blank site [asks the fleet's bucket for its backups](fleet-replacement.md#a-blank-site-waits) before it starts the application. Check the uplink and the site's credential.",
+      staff: 'This machine needs the internet for its first start. Check its network cable and the router.',
+    },
+    AwaitsRestore: {
+      severity: 'critical',
+      help: 'The site is blank, but has backups. [Restore one](fleet-replacement.md#a-blank-site-waits), or let it start empty.',
+      staff:
+        'This machine is waiting for the saved data of this site. Leave it on and connected, and call your support.',
+    },
+    RestoringSite: {
+      severity: 'critical',
+      help: 'A [replacement](fleet-replacement.md) is downloading the backup of its site. It needs no command.',
+      staff: 'This machine is fetching the saved data of this site. Leave it on and connected.',
+    },
     TwinSite: {
       severity: 'critical',
       help: "Two clusters report with one site's key. Switch one off, or give it a key of its own.",

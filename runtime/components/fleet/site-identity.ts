@@ -3,7 +3,7 @@
  * the machine can report after a restart without a quorum. A newer key goes into both places.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { readTextIfPresent, wipeFile } from '../../base/files/durable.ts';
+import { readTextIfPresent, wipeFile, writeFileDurably } from '../../base/files/durable.ts';
 import { existsSync } from '../../base/host/files.ts';
 import { within } from '../../base/within.ts';
 import { addonSettings } from '../../config/addons/list.ts';
@@ -14,6 +14,7 @@ import { Pace } from '../bucket/pace.ts';
 import { replaceFile } from '../bucket/replace-file.ts';
 import type { ComponentContext } from '../component.ts';
 import { copyFilesOf } from '../containers/start.ts';
+import { readFirstStart } from '../first-start.ts';
 import { secretText } from '../own-secret.ts';
 import { handoverSchema, type KeyState } from './format/handover.ts';
 import { idOf, type ReaderKey } from './format/keys.ts';
@@ -114,6 +115,11 @@ export class SiteIdentity {
     });
   }
 
+  /** Call this before a restore, in case the machine has joined without a bundle. */
+  keepForNextCluster(): void {
+    writeFileDurably(siteKeyFile(this.#context.config().dataDirectory), this.#text);
+  }
+
   /** A machine that stays a member keeps its machine key, because the fleet has pinned that. */
   async erase(): Promise<void> {
     this.#use('');
@@ -154,7 +160,10 @@ export class SiteIdentity {
     this.#use(found === null ? text : this.#withNewSeed(mergeKeys(found, own)).text);
     if (this.#text === stored) this.#durable = this.site?.key ?? null;
     const file = siteKeyFile(this.#context.config().dataDirectory);
-    if (secret !== null && this.site !== null && existsSync(file)) wipeFile(file);
+    // The copy on disk is for this cluster only, and a restore brings the Secret of the replaced site.
+    const isStored = this.site !== null && this.#text === stored;
+    if (isStored && existsSync(file) && (await readFirstStart(this.#context.client)) === 'started')
+      wipeFile(file);
     // The Secret gives the key to machines that join later without a bundle.
     if (secret === null && this.site !== null)
       await this.#context.client.create(keyRef, keySecretOf(this.site.key));

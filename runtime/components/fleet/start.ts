@@ -16,7 +16,14 @@ import { addonSettings } from '../../config/addons/list.ts';
 import { jsonAnswer } from '../../kubernetes/apiserver/http/plain-answers.ts';
 import { perform } from '../../kubernetes/client/writes.ts';
 import { Economy } from '../bucket/economy.ts';
-import type { CleanUpContext, ComponentContext, RunningComponent, Term } from '../component.ts';
+import type {
+  CleanUpContext,
+  ComponentContext,
+  RunningComponent,
+  Term,
+  UsableComponents,
+} from '../component.ts';
+import { awaitFirstStart, holdRef, readFirstStart } from '../first-start.ts';
 import { fleetInventory, inventoryRef } from '../manifests/apply/inventory.ts';
 import { readListProblems } from '../manifests/read/source-status.ts';
 import { removeTrial } from '../manifests/state/stored-trial.ts';
@@ -25,6 +32,8 @@ import { Delays } from '../problems/delays.ts';
 import { followWorkloads } from '../problems/follow-workloads.ts';
 import { readStatuses } from '../problems/read-statuses.ts';
 import { awaitOffers } from '../volumes/disks/await-offers.ts';
+import type { FirstStart } from './first-start/first-start.ts';
+import { backupsOf } from './format/backups.ts';
 import { ImageKeeper } from './images/image-keeper.ts';
 import { ConfigurationFollower } from './orders/follow-configuration.ts';
 import { acceptedRef, keyRef, readRecord, recordRef } from './own-objects.ts';
@@ -45,13 +54,16 @@ const patientRounds = 3;
 /** The inventory's name becomes the field manager of the applied objects. */
 export const userAgent = `${fleetInventory}/1`;
 
-export async function start(context: ComponentContext): Promise<RunningComponent> {
+export async function start(
+  context: ComponentContext,
+): Promise<RunningComponent & UsableComponents['fleet']> {
   const { client } = context;
   const identity = new SiteIdentity(context);
   await identity.refresh();
   const sites = openTrialSites(context);
   const node = new FleetNode(context, identity);
   return {
+    backups: () => identity.site && backupsOf(identity.site.key),
     lead: (term) => node.lead(term, sites.of(term)),
     pages: { fleet: async () => jsonAnswer(200, await node.status()) },
     calls: node.calls(),
@@ -59,6 +71,7 @@ export async function start(context: ComponentContext): Promise<RunningComponent
     details: () => [...node.details(), ...identity.details()],
     problems: () => [...node.problems(), ...(node.images?.problems() ?? []), ...sites.problems()],
     clusterProblems: async () => [
+      ...((await node.firstStart?.problems()) ?? []),
       ...(await readRecord(client)).problems.map((text, index) =>
         problemOf('FleetSettingRefused', `Setting ${index + 1}`, text),
       ),
@@ -69,6 +82,8 @@ export async function start(context: ComponentContext): Promise<RunningComponent
 }
 
 export async function cleanUp({ client, deleteData }: CleanUpContext) {
+  // Without the addon, the application starts.
+  await perform(client, { kind: 'remove', ref: holdRef });
   if (deleteData) await removeTrial(client, fleetInventory);
   for (const ref of deleteData ? [keyRef, acceptedRef, recordRef, inventoryRef(fleetInventory)] : [])
     await perform(client, { kind: 'remove', ref });
@@ -77,6 +92,8 @@ export async function cleanUp({ client, deleteData }: CleanUpContext) {
 class FleetNode {
   /** Null until this node leads. */
   images: ImageKeeper | null = null;
+  /** Null unless the site is blank. */
+  firstStart: FirstStart | null = null;
   readonly #context: ComponentContext;
   readonly #identity: SiteIdentity;
   readonly #reporter: Reporter;
@@ -102,13 +119,15 @@ class FleetNode {
       clusterId,
       machineId,
       hasQuorum: () => context.serving.obstacle === null,
+      firstStart: () => this.firstStart,
     });
     this.#polls = new RequestPoller(context, this.#requests, this.#intervalSeconds);
     void this.#repeat(signal, () => identity.refresh());
+    void this.#followFirstStart();
     this.#repeatAsSite(signal, (site) => identity.follow(site));
     this.#repeatAsSite(
       signal,
-      (site) => this.#polls.step(site, this.#term?.signal.aborted === false),
+      (site) => this.#polls.step(site, this.#term?.signal.aborted === false, this.firstStart !== null),
       quickSeconds.requests,
     );
     this.#repeatAsSite(signal, (site) => this.#reportAlone(site));
@@ -124,7 +143,7 @@ class FleetNode {
       images: this.images,
       socket,
       site: trialSite,
-      ready: awaitOffers(this.#context, term),
+      ready: awaitFirstStart(this.#context, signal).then(() => awaitOffers(this.#context, term)),
       intervalSeconds: this.#intervalSeconds,
     });
     const readWorkloads = followWorkloads(term);
@@ -171,9 +190,9 @@ class FleetNode {
   }
 
   details(): readonly string[] {
-    const { sentAt } = this.#reporter;
-    if (this.#term?.signal.aborted !== false || sentAt === null) return [];
-    return [`${this.#context.nodeName()} sent the last report at ${timeOf(sentAt)}`];
+    const { sent } = this.#reporter;
+    if (this.#term?.signal.aborted !== false || sent === null) return [];
+    return [`${this.#context.nodeName()} sent the last report at ${timeOf(sent.time)}`];
   }
 
   /** Returns only the first problem, because a bucket that is down causes all of them. */
@@ -189,6 +208,23 @@ class FleetNode {
     return this.#polls.problem === null
       ? []
       : [ofBucket('OrdersNotRead', `The fleet’s requests cannot be read. ${this.#polls.problem}`)];
+  }
+
+  async #followFirstStart(): Promise<void> {
+    const { client, signal } = this.#context;
+    const started = new AbortController();
+    const loop = {
+      ...this.#context,
+      signal: AbortSignal.any([signal, started.signal]),
+      everyMilliseconds: 1_000,
+    };
+    await repeat({ ...loop, failure: 'the first start of the site is not decided yet' }, async () => {
+      if (this.firstStart === null && (await readFirstStart(client)) === 'started') return started.abort();
+      const { FirstStart } = await import('./first-start/first-start.ts');
+      this.firstStart ??= new FirstStart(this.#context, this.#identity, this.#reporter);
+      if (await this.firstStart.step(this.#term?.signal.aborted === false)) started.abort();
+    });
+    this.firstStart = null;
   }
 
   async #reportAlone(site: SiteAccess): Promise<void> {
@@ -215,7 +251,8 @@ class FleetNode {
     const { clock, log } = this.#context;
     const everyMilliseconds = () => {
       const period =
-        Math.min(this.#polls.isQuick ? quick : roundSeconds, this.#intervalSeconds() / 3) * 1_000;
+        Math.min(this.#polls.isQuick || this.firstStart ? quick : roundSeconds, this.#intervalSeconds() / 3) *
+        1_000;
       // All loops wake together, so that their polls share a connection. A timer can fire slightly early.
       return period + 50 - ((clock.now() + 50) % period);
     };

@@ -4,6 +4,7 @@ import { headed, type Problem, problemOf } from '../../base/problems/problem.ts'
 import { sourcesSetIn } from '../../config/manifests-schema.ts';
 import { readImageFactsIfValid } from '../../machine/updates/device.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
+import { awaitFirstStart } from '../first-start.ts';
 import { awaitOffers } from '../volumes/disks/await-offers.ts';
 import { openManifests } from './open-manifests.ts';
 import { fetchOnThread } from './read/fetch/fetch-on-thread.ts';
@@ -36,7 +37,9 @@ export function start(context: ComponentContext): RunningComponent {
   };
   return {
     lead: (term, tracked) =>
-      void awaitOffers(context, term, warn).then(() => term.signal.aborted || lead(term, tracked)),
+      void awaitFirstStart(context, term.signal)
+        .then(() => awaitOffers(context, term, warn))
+        .then(() => term.signal.aborted || lead(term, tracked)),
     methods,
     problems: () => [...waiting, ...sites.problems()],
     clusterProblems: problems,

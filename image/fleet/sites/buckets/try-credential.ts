@@ -11,7 +11,7 @@ import {
   contentOf,
 } from '../../../../runtime/components/bucket/bucket.ts';
 import { replaceFile } from '../../../../runtime/components/bucket/replace-file.ts';
-import { maxFileBytes, pathOf } from '../../../../runtime/components/fleet/format/layout.ts';
+import { backupFolderOf, maxFileBytes, pathOf } from '../../../../runtime/components/fleet/format/layout.ts';
 import type { SiteKey } from '../../../../runtime/components/fleet/format/site-key.ts';
 
 export interface Verdict {
@@ -30,12 +30,13 @@ interface Probe {
   readonly forbidden: readonly Method[];
 }
 
+type TriedKey = Pick<SiteKey, 'name' | 'bucket' | 'credential' | 'hasBackups'>;
 type Method = keyof typeof verbs;
 const verbs = { GET: 'read', PUT: 'write', DELETE: 'delete' } as const;
 const placeholder = Buffer.from('trivet fleet check has written this file. It can be deleted.\n');
 const maxBytes = maxFileBytes.bundle;
 
-function probesOf(site: string): readonly Probe[] {
+function probesOf({ name: site, hasBackups }: TriedKey): readonly Probe[] {
   // No site's name has an underscore. The common start reveals a policy such as `oslo*`, which has `oslo-2`.
   const decoy = `${site}-_check`;
   const foreign = { needed: [], forbidden: ['GET', 'PUT', 'DELETE'] } as const;
@@ -46,6 +47,13 @@ function probesOf(site: string): readonly Probe[] {
     { what: 'its configuration', path: pathOf('configuration', site), ...readOnly },
     { what: 'its requests', path: pathOf('request', site), ...readOnly },
     { what: 'container images', path: `images/${decoy}`, needed: ['GET'], forbidden: ['PUT', 'DELETE'] },
+    {
+      what: 'its backups',
+      path: `${backupFolderOf(site)}_check`,
+      needed: hasBackups ? foreign.forbidden : [],
+      forbidden: [],
+    },
+    { what: 'other sites’ backups', path: `${backupFolderOf(decoy)}_check`, ...foreign },
     { what: 'other sites’ reports', path: pathOf('report', decoy), ...foreign },
     { what: 'other sites’ answers', path: pathOf('bundle', decoy), ...foreign },
     { what: 'other sites’ orders', path: pathOf('configuration', decoy), ...foreign },
@@ -53,10 +61,7 @@ function probesOf(site: string): readonly Probe[] {
 }
 
 /** @param own the same bucket with the operator's credential */
-export async function tryCredential(
-  key: Pick<SiteKey, 'name' | 'bucket' | 'credential'>,
-  own: Bucket,
-): Promise<Verdict> {
+export async function tryCredential(key: TriedKey, own: Bucket): Promise<Verdict> {
   const bucket = new Bucket(key.bucket, key.credential);
   const verdict = { site: key.name, failure: null, lacking: [] as string[], excess: [] as string[] };
   const may = async (request: Omit<BucketRequest, 'maxBytes'>) =>
@@ -71,7 +76,10 @@ export async function tryCredential(
       }))
     )
       verdict.excess.push('list the bucket');
-    for (const { what, path, needed, forbidden } of probesOf(key.name))
+    const ownFolder = { 'list-type': '2', prefix: bucket.prefix + backupFolderOf(key.name) };
+    if (bucket.isS3 && key.hasBackups && !(await may({ method: 'GET', path: null, query: ownFolder })))
+      verdict.lacking.push('list its backups');
+    for (const { what, path, needed, forbidden } of probesOf(key))
       await withFile(own, path, async (body) => {
         for (const method of [...needed, ...forbidden]) {
           if (method === 'DELETE' && body !== placeholder) continue;

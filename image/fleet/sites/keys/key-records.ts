@@ -2,10 +2,20 @@
 import * as z from 'zod';
 import { locationSchema } from '../../../../runtime/components/bucket/bucket.ts';
 import { readerSchema } from '../../../../runtime/components/fleet/format/keys.ts';
+import { reportedBackupSchema } from '../../../../runtime/components/fleet/format/report.ts';
 import {
   publicKeySchema,
   signedDocumentSchema,
 } from '../../../../runtime/machine/updates/source/signed-document.ts';
+
+/** What the last report of a site has said before its key was revoked. */
+const replacedSchema = z.strictObject({
+  machines: z.array(z.strictObject({ name: z.string(), isWitness: z.boolean() })),
+  /** The name and version of its system image. */
+  system: z.string().optional(),
+  backup: reportedBackupSchema.nullable(),
+});
+export type ReplacedSite = z.infer<typeof replacedSchema>;
 
 export const siteKeysSchema = z.strictObject({
   /** The site's first signing key. */
@@ -17,7 +27,11 @@ export const siteKeysSchema = z.strictObject({
   handover: signedDocumentSchema.optional(),
   /** A rotation that `trivet fleet keys sync` has not finished, with the access key that it brings. */
   rotation: z
-    .strictObject({ credential: z.string().optional(), isRevoked: z.boolean().optional() })
+    .strictObject({
+      credential: z.string().optional(),
+      isRevoked: z.boolean().optional(),
+      replaces: replacedSchema.optional(),
+    })
     .optional(),
   /** The site's way to `nextBucket`. */
   move: z.enum(['moving', 'moved']).optional(),

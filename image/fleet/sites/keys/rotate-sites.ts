@@ -30,6 +30,8 @@ export interface Rotation {
   readonly bucket?: BucketLocation;
   /** Somebody takes the whole new key to the site. */
   readonly isByHand?: boolean;
+  /** The old key may be stolen, so the backups get a new folder and password. */
+  readonly revokes?: boolean;
 }
 
 export function rotateSites(rotation: Rotation): Change {
@@ -82,7 +84,12 @@ export function revokeSite(
     const { bucket, nextBucket = bucket } = access.fleet;
     // A moving site can be in either bucket.
     const revokedIn = needsVisit ? [] : [bucket, nextBucket];
-    const key = handOver(access, survey!, { hasSeed: true, credentials, isByHand: needsVisit });
+    const key = handOver(access, survey!, {
+      hasSeed: true,
+      credentials,
+      isByHand: needsVisit,
+      revokes: true,
+    });
     keys.former = [];
     keys.rotation = { ...keys.rotation, isRevoked: true };
     return [
@@ -139,7 +146,7 @@ async function beginMove(fleet: Fleet, bucket: BucketLocation, sites: readonly S
 }
 
 /** Changes the site's entry. Returns a key with the new parts. */
-function handOver(
+export function handOver(
   { fleet, trust, signer }: FleetAccess,
   { site, handoverNumber }: Survey,
   rotation: Rotation,
@@ -168,7 +175,14 @@ function handOver(
     ...(hasSeed && { seed: seal(key.seed) }),
     ...((bucket || credentials) && { access }),
   };
-  const handover: Handover = { ...(!isByHand && parts), type: 'fleet handover', origin, number };
+  const epoch = rotation.revokes ? number : before?.epoch;
+  const handover: Handover = {
+    ...(!isByHand && parts),
+    type: 'fleet handover',
+    origin,
+    number,
+    ...(epoch && { epoch }),
+  };
   keys.handover = signDocument(handover, [signer]);
   keys.rotation = { ...keys.rotation, ...(credentials && { credential: key.credential.id }) };
   if (hasSeed) {
@@ -178,5 +192,11 @@ function handOver(
   if (!isByHand) return key;
   delete keys.machines;
   if (fleet.formerBuckets && !keys.move) keys.bucket = key.bucket.address;
-  return changeSiteKey(key, { origin, seedNumber: number, credentialNumber: number, accessNumber: number });
+  return changeSiteKey(key, {
+    origin,
+    seedNumber: number,
+    credentialNumber: number,
+    accessNumber: number,
+    epoch,
+  });
 }

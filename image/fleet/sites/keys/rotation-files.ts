@@ -13,13 +13,15 @@ interface FileOptions {
   readonly isByHand: boolean;
   /** The buckets from which a revoked site may have to fetch its new key. */
   readonly revokedIn?: readonly BucketLocation[];
+  /** Creates the folder of a site, with further files. */
+  readonly writeDevices?: (folder: string) => Promise<unknown>;
 }
 
 /** Returns the next steps. @throws BuildError */
 export async function writeRotationFiles(
   out: string,
   keys: readonly SiteKey[],
-  { isByHand, revokedIn = [] }: FileOptions,
+  { isByHand, revokedIn = [], writeDevices = mkdir }: FileOptions,
 ): Promise<readonly string[]> {
   const old = revokedIn.map((location) => new Bucket(location, null)).filter(({ isS3 }) => isS3);
   await writeWhole({ directory: out, signal: undefined }, async (unfinished) => {
@@ -27,7 +29,7 @@ export async function writeRotationFiles(
       const [folder, bucket] = [path.join(unfinished, key.name), new Bucket(key.bucket, null)];
       const write = (name: string, text: string) =>
         writeFile(path.join(folder, name), text, { mode: 0o600, flush: isByHand });
-      await mkdir(folder);
+      await writeDevices(folder);
       if (isByHand) await write('site-key.yaml', stringify(keySecretOf(key), { lineWidth: 0 }));
       if (bucket.isS3) await write('policy.json', JSON.stringify(iamPolicyOf(bucket, key.name), null, 2));
       if (old.length > 0)

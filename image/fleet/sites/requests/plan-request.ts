@@ -27,6 +27,20 @@ export function chooseMachine(report: Report, action: string, wanted: string | u
   throw new BuildError('publish', `${printable(found.name)} is offline: leave out --machine.`);
 }
 
+/** Returns the encrypted passwords of the site's backups. Only a site that waits for them gets one. */
+export function copiesForRestore({ site, problems, backup }: Report): readonly string[] {
+  if (!problems.some(({ code }) => code === 'AwaitsRestore' || code === 'RestoringSite'))
+    throw new BuildError(
+      'publish',
+      `${site} does not wait for a restore, and this request never replaces the data of a running site. For new machines, run: trivet fleet replace ${site}`,
+    );
+  if (backup?.access) return backup.access.copies;
+  throw new BuildError(
+    'publish',
+    `No report of ${site} names its backups. Run "trivet restore --from ADDRESS" at the site, or through remote access.`,
+  );
+}
+
 /** An outcome without an ID is known by its number. */
 export function isAbout(request: SiteRequest, { id, number }: Pick<Outcome, 'id' | 'number'>): boolean {
   return id === undefined ? number === request.number : id === request.id;

@@ -10,12 +10,21 @@ import type { SiteRequest } from '../../../../runtime/components/fleet/format/or
 import { rightFor } from '../../../../runtime/components/fleet/format/requests.ts';
 import { BuildError } from '../../../base/build-error.ts';
 import { nextNumber, requireRight, sealOrder } from '../order-files.ts';
-import { chooseMachine, isAbout, openRequestOf, outcomesIn, titleOf } from './plan-request.ts';
+import {
+  chooseMachine,
+  copiesForRestore,
+  isAbout,
+  openRequestOf,
+  outcomesIn,
+  titleOf,
+} from './plan-request.ts';
 import type { SiteFiles } from './site-files.ts';
 
 export interface RequestOptions
   extends Pick<SiteRequest, 'action' | 'operator' | 'force' | 'parameters' | 'stayMinutes'> {
   readonly machine: string | undefined;
+  /** For `restore`: returns the password of the backups. */
+  readonly openCopies?: (copies: readonly string[]) => string;
   readonly hours: number;
   /** Whether to replace a request that has no answer yet. */
   readonly replace: boolean;
@@ -56,7 +65,17 @@ export async function sendRequest(files: SiteFiles, options: RequestOptions) {
 
 export async function tryToSend(
   files: SiteFiles,
-  { machine: wanted, hours, replace, action, operator, force, parameters, stayMinutes }: RequestOptions,
+  {
+    machine: wanted,
+    hours,
+    replace,
+    action,
+    operator,
+    force,
+    parameters,
+    stayMinutes,
+    openCopies,
+  }: RequestOptions,
   fields: Pick<SiteRequest, 'id' | 'isAwaited'>,
 ): Promise<Attempt> {
   const { bucket, reader, person } = files.access;
@@ -80,6 +99,7 @@ export async function tryToSend(
       operator: person.role === 'owner' ? operator : person.name,
       reader: reader.publicKey,
       replaces: open?.number,
+      password: openCopies?.(copiesForRestore(report)),
     };
     if (await putUnlessChanged(files, request, slot.tag))
       return { kind: 'sent', request, machine: machine.name };

@@ -7,6 +7,7 @@ import { faultsOf } from '../../../cluster/backup/manifest.ts';
 import { addonSettings } from '../../../config/addons/list.ts';
 import { readSchedule, type Schedule } from '../../../kubernetes/controllers/cron-jobs/schedule.ts';
 import { Semaphore } from '../../../kubernetes/node/pods/semaphore.ts';
+import { awaitFirstStart } from '../../first-start.ts';
 import { backupPaths } from '../paths.ts';
 import { chooseBackup } from '../repository/catalog.ts';
 import { reclaimSpace } from '../repository/reclaim-space.ts';
@@ -15,7 +16,7 @@ import { runRestic } from '../restic/run-restic.ts';
 import type { BackupContext } from '../site.ts';
 import { BucketCheck } from './bucket-check.ts';
 import { freeBucket, makeBackup, openForUpkeep, type Removal, removeBackups } from './make-backup.ts';
-import { readRecord, writeRecord } from './own-objects.ts';
+import { readRecord, readTarget, writeRecord } from './own-objects.ts';
 import { findOccupation, type Occupation } from './plan-ownership.ts';
 import { currentRecord, type RunRecord, verificationOf, whyDue } from './plan-schedule.ts';
 import type { Occasion } from './plan-verification.ts';
@@ -77,6 +78,7 @@ export class BackupLeader {
   async followSchedule(): Promise<void> {
     const { clock, members, log } = this.#site;
     const check = new BucketCheck(this.#site);
+    await awaitFirstStart(this.#site, this.signal);
     const loop = { clock, signal: this.signal, everyMilliseconds: lookMilliseconds, waitsFirst: true };
     await repeat(loop, async () => {
       if (!members.isTimeAgreed()) return;
@@ -120,7 +122,7 @@ export class BackupLeader {
       }
       await this.#repairIndex();
       const verifier = this.#verifier();
-      const made = await verifier.around(
+      const { access, ...made } = await verifier.around(
         () => makeBackup(site),
         ({ manifest }) => faultsOf(manifest).length === 0,
       );
@@ -128,8 +130,9 @@ export class BackupLeader {
       const problem = await this.#tidy();
       await this.#change(
         faults.length === 0
-          ? { completeAt: begun.triedAt, failures: 0, problem, bucketProblem: '' }
+          ? { completeAt: begun.triedAt, access, failures: 0, problem, bucketProblem: '' }
           : {
+              access: before.access ?? access,
               problem: `The last backup is incomplete: ${faults.slice(0, maxShownFaults).join('; ')}. See "trivet backups show".`,
             },
       );
@@ -228,7 +231,7 @@ export class BackupLeader {
     const address = this.#record?.address;
     return new Verifier(verificationOf(this.#record), {
       open: async () => {
-        if (addonSettings(site.config(), 'backup').repository !== address)
+        if ((await readTarget(site)).address !== address)
           throw new Error('The address of the repository has changed: try again.');
         return await openForUpkeep(site);
       },
@@ -250,10 +253,10 @@ export class BackupLeader {
   }
 
   async #read(): Promise<RunRecord> {
-    const { config, credentials, clock } = this.#site;
+    const { credentials, clock } = this.#site;
     this.#record ??= await readRecord(this.#site);
-    const { repository } = addonSettings(config(), 'backup');
-    const record = currentRecord(this.#record, credentials().clusterId, repository, clock.wallNow());
+    const { address } = await readTarget(this.#site);
+    const record = currentRecord(this.#record, credentials().clusterId, address, clock.wallNow());
     if (record !== this.#record) await this.#write(record);
     return record;
   }

@@ -11,7 +11,7 @@ import { exitCodes, ResticError } from '../restic/output.ts';
 import { runRestic } from '../restic/run-restic.ts';
 import { openSession } from '../restic/session.ts';
 import type { BackupContext } from '../site.ts';
-import { readBucketKey, readRepository } from './own-objects.ts';
+import { readBucketKey, readRepository, readTarget } from './own-objects.ts';
 
 /** restic itself would repeat some requests for 15 minutes. */
 const limitMilliseconds = 120_000;
@@ -30,9 +30,10 @@ export class BucketCheck {
   /** Resolves with the problem, with '' if the bucket works, or with null if no attempt was due. */
   async runIfDue(): Promise<string | null> {
     const site = this.#site;
-    const { repository, credentials, region, ca } = addonSettings(site.config(), 'backup');
-    if (!repository.startsWith('s3:http')) return null;
-    const inputs = [repository, region, ca, await readBucketKey(site, credentials).catch(messageOf)];
+    const target = await readTarget(site);
+    if (!target.address.startsWith('s3:http')) return null;
+    const { credentials } = addonSettings(site.config(), 'backup');
+    const inputs = [target, target.fleet ?? (await readBucketKey(site, credentials).catch(messageOf))];
     if (isDeepStrictEqual(inputs, this.#tried) && site.clock.now() < this.#retryAt) return null;
     this.#tried = inputs;
     const problem = await tryBucket(site);
@@ -58,6 +59,8 @@ async function tryBucket(site: BackupContext): Promise<string> {
     const reason = timeout.aborted
       ? 'It gives no usable answer: check its address and the network.'
       : messageOf(error);
-    return `The bucket of the backups cannot be used. ${reason}`;
+    const { fleet } = await readTarget(site);
+    const advice = fleet ? ' The site’s credential needs the rights of "trivet fleet policies".' : '';
+    return `The bucket of the backups cannot be used. ${reason}${advice}`;
   }
 }

@@ -14,7 +14,7 @@ export const backup = {
     repository: {
       default: '',
       meaning:
-        'Where the backups go: `s3:https://HOST/BUCKET/PATH`, a bucket’s address as its provider shows it, or `NODE:/DIRECTORY` for a disk. Each site needs its own.',
+        'Where the backups go: `s3:https://HOST/BUCKET/PATH`, a bucket’s address as its provider shows it, or `NODE:/DIRECTORY` for a disk. Each site needs its own. Without it, a site of a fleet uses [the fleet’s bucket](fleet-replacement.md#back-up-all-sites).',
       normalise: normaliseRepository,
       validate: (text: string) => (text === '' ? null : validateRepository(text)),
     },

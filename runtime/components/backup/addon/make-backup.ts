@@ -6,6 +6,7 @@ import { writeFile } from '../../../base/host/async-files.ts';
 import { os } from '../../../base/host/system.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { claimKey, type Manifest } from '../../../cluster/backup/manifest.ts';
+import { type BackupAccess, sealAccess } from '../../../cluster/backup/reported-backup.ts';
 import type { StoredBackup } from '../../../cluster/backup/repository.ts';
 import { saveState } from '../../../cluster/backup/transfer-state.ts';
 import { addonSettings } from '../../../config/addons/list.ts';
@@ -38,8 +39,10 @@ import { readRepository } from './own-objects.ts';
 /** restic renews a lock every five minutes. */
 const staleMilliseconds = 30 * 60_000;
 
-export async function makeBackup(site: BackupContext): Promise<{ id: string; manifest: Manifest }> {
-  const { repository, keyId } = await readRepository(site);
+export async function makeBackup(
+  site: BackupContext,
+): Promise<{ id: string; manifest: Manifest; access: BackupAccess }> {
+  const { repository, keyId, epoch } = await readRepository(site);
   await using stack = new AsyncDisposableStack();
   const session = stack.use(await openSession(site, repository, site.signal));
   const snapshots = await provideRepository(session);
@@ -67,7 +70,8 @@ export async function makeBackup(site: BackupContext): Promise<{ id: string; man
     return { id: shortId(summaryOf(await runRestic(session, words, directory)).snapshot), manifest };
   };
   const beforeHooks = (saved: Manifest) => store(saved, interimTag);
-  return await store(await saveVolumes(site, () => repository, site.signal, { beforeHooks }));
+  const made = await store(await saveVolumes(site, () => repository, site.signal, { beforeHooks }));
+  return { ...made, access: sealAccess({ id: made.id, repository, epoch }, operators) };
 }
 
 /** A claim that still waits for its files from this repository is saved as those files. */

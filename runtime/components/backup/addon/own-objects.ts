@@ -6,6 +6,7 @@ import { type Repository, repositorySchema } from '../../../cluster/backup/repos
 import { addonSettings } from '../../../config/addons/list.ts';
 import { applyConfigMap, decodeFrom, entryFor } from '../../../kubernetes/client/object-records.ts';
 import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
+import { type FleetBackups, mayStart } from '../../first-start.ts';
 import { provideSecret, secretText } from '../../own-secret.ts';
 import { type BackupContext, requireQuorum } from '../site.ts';
 import { locateBucket } from '../stores/locate-bucket.ts';
@@ -13,28 +14,43 @@ import { parseDisk } from './declaration.ts';
 import { type RunRecord, recordSchema } from './plan-schedule.ts';
 
 const namespace = 'kube-system';
-const keyName = { namespace, name: 'trivet-backup-key' };
 const recordName = { namespace, name: 'trivet-backup' };
 export const recordRef = refIn(resources.configMaps, recordName);
 export const needsRepository =
-  'The addon backup has no repository: trivet enable backup --set repository=s3:https://HOST/BUCKET/PATH';
+  'The addon backup has no repository, and no fleet with an S3 bucket: trivet enable backup --set repository=s3:https://HOST/BUCKET/PATH';
+
+interface Target extends Pick<Repository, 'address' | 'region' | 'ca'> {
+  /** Only in the fleet's bucket. */
+  readonly fleet: FleetBackups | null;
+}
+
+/** Returns where the backups go. The address is '' if there is no such place. */
+export async function readTarget({ config, use }: BackupContext): Promise<Target> {
+  const { repository: address, region, ca } = addonSettings(config(), 'backup');
+  const fleet = address === '' && config().addons.fleet?.enabled ? (await use('fleet')).backups() : null;
+  return { address, region, ca, ...fleet, fleet };
+}
 
 /** Makes the repository's password at the first call. `keyId` changes with the password. */
 export async function readRepository(
   site: BackupContext,
-): Promise<{ readonly repository: Repository; readonly keyId: string }> {
+): Promise<{ readonly repository: Repository; readonly keyId: string; readonly epoch: number | null }> {
   const { client } = site;
-  const { repository: address, credentials, region, ca } = addonSettings(site.config(), 'backup');
-  if (address === '') throw new Error(needsRepository);
+  const { fleet, ...target } = await readTarget(site);
+  if (target.address === '') throw new Error(needsRepository);
   requireQuorum(site);
-  const access = parseDisk(address) === null ? await readBucketKey(site, credentials) : {};
+  if (!(await mayStart(site))) throw new Error('The site is blank, and waits for its restore.');
+  const { credentials } = addonSettings(site.config(), 'backup');
+  const access = fleet ?? (parseDisk(target.address) === null ? await readBucketKey(site, credentials) : {});
+  // The thief of a revoked key may know the earlier password.
+  const keyName = { namespace, name: `trivet-backup-key${fleet?.epoch ? `-${fleet.epoch}` : ''}` };
   const make = () => ({ immutable: true, stringData: { password: randomBytes(32).toString('hex') } });
   const key = await provideSecret(client, refIn(resources.secrets, keyName), make);
   const password = secretText(key, 'password').trim();
   if (password === '') throw new Error(`The Secret ${namespace}/${keyName.name} needs the key "password".`);
   const keyId = `${key.metadata.uid}/${key.metadata.resourceVersion}`;
-  const repository = repositorySchema.parse({ address, region, ca, password, ...access });
-  return { repository: await locateBucket(repository, site.signal), keyId };
+  const repository = repositorySchema.parse({ ...target, password, ...access });
+  return { repository: await locateBucket(repository, site.signal), keyId, epoch: fleet?.epoch ?? null };
 }
 
 export async function readBucketKey({ client }: BackupContext, name: string) {

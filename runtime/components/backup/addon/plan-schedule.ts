@@ -1,6 +1,7 @@
 /** Decides when a backup is due, and when `trivet status` warns. Times are milliseconds since 1970. Pure. */
 import * as z from 'zod';
 import { timeOf } from '../../../base/clock.ts';
+import { backupAccessSchema } from '../../../cluster/backup/reported-backup.ts';
 import type { Schedule } from '../../../kubernetes/controllers/cron-jobs/schedule.ts';
 import type { Verification } from './plan-verification.ts';
 import { verificationSchema } from './plan-verification.ts';
@@ -12,6 +13,8 @@ export const recordSchema = z.object({
   since: z.number(),
   triedAt: z.number().nullable(),
   completeAt: z.number().nullable(),
+  /** What an operator needs to restore the last complete backup, or else any, for the fleet's report. */
+  access: backupAccessSchema.optional(),
   /** The runs since the last scheduled time that have failed or were cut off. */
   failures: z.int(),
   /** Why the last run has failed, in full sentences; otherwise ''. */

@@ -23,7 +23,7 @@ import { BackupLeader, occasionOf, scheduleOf } from './backup-leader.ts';
 import { leaderCalls } from './calls.ts';
 import { lastSaved, statusOfClaims } from './claim-status.ts';
 import { methods } from './methods.ts';
-import { needsRepository, readRecord, readRepository, recordRef } from './own-objects.ts';
+import { needsRepository, readRecord, readRepository, readTarget, recordRef } from './own-objects.ts';
 import type { RunRecord } from './plan-schedule.ts';
 import { verificationOf, warningsOf } from './plan-schedule.ts';
 import { verificationWarnings } from './plan-verification.ts';
@@ -44,7 +44,10 @@ export function start(context: ComponentContext): RunningComponent {
     if (own === null) throw new Error('Another node has just taken over the backups: try again.');
     return await own.turns.take(() => job(own));
   };
-  const waitsFor = () => (addonSettings(config(), 'backup').repository === '' ? needsRepository : null);
+  const waitsFor = () =>
+    addonSettings(config(), 'backup').repository === '' && !config().addons.fleet?.enabled
+      ? needsRepository
+      : null;
   return {
     lead: ({ signal }) => {
       leaders.set(new BackupLeader({ ...site, signal }));
@@ -72,12 +75,14 @@ export function start(context: ComponentContext): RunningComponent {
 
 async function readCurrentRecord(site: BackupContext): Promise<RunRecord | null> {
   const record = await readRecord(site);
-  const { repository } = addonSettings(site.config(), 'backup');
-  return record?.clusterId === site.credentials().clusterId && record.address === repository ? record : null;
+  const { address } = await readTarget(site);
+  return record?.clusterId === site.credentials().clusterId && record.address === address ? record : null;
 }
 
 export async function readClusterProblems(site: BackupContext): Promise<readonly Problem[]> {
   try {
+    if (site.config().addons.fleet?.enabled && (await readTarget(site)).address === '')
+      return [problemOf('AddonMisconfigured', 'Addon backup', needsRepository)];
     return problemsFor(site, await readCurrentRecord(site));
   } catch (error) {
     if (error instanceof RecordError) return listedProblems('BackupFailed', 'Addon backup', [error.message]);

@@ -16,6 +16,8 @@ export const handoverSchema = z.object({
   origin: z.string(),
   number: z.int(),
   seed: secretSchema.optional(),
+  /** The number of the last handover that has revoked a key. Later backups get a new folder and password. */
+  epoch: z.int().optional(),
   /** A site changes its credential and its bucket together. It keeps what is left out. */
   access: z
     .object({ number: z.int(), credential: secretSchema.optional(), bucket: locationSchema.optional() })

@@ -16,6 +16,11 @@ export const maxContentBytes = {
   request: 4 * KiB,
 };
 
+/** It has a repository for each epoch of the site's key. */
+export function backupFolderOf(site: string): string {
+  return `backups/${site}/`;
+}
+
 export function pathOf(kind: FileKind, site: string): string {
   return `${folders[kind]}/${site}.${kind}`;
 }

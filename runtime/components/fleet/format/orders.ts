@@ -67,6 +67,8 @@ export const requestSchema = z.object({
   isAwaited: z.boolean().optional(),
   /** How long the site should poll quickly. */
   stayMinutes: z.number().optional(),
+  /** For `restore`: the password of the backups. It is no parameter, because those are logged. */
+  password: z.string().optional(),
   /** The number of an open request that the sender has replaced on purpose. */
   replaces: z.int().optional(),
 });

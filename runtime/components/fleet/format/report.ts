@@ -6,6 +6,7 @@
 import type { KeyObject } from 'node:crypto';
 import * as z from 'zod';
 import { fleetMarks } from '../../../base/previous-version.ts';
+import { backupAccessSchema } from '../../../cluster/backup/reported-backup.ts';
 import { isSignedBy, open, seal } from './envelope.ts';
 import { keyStateSchema } from './handover.ts';
 import type { ReaderKey } from './keys.ts';
@@ -52,6 +53,17 @@ export const outcomeSchema = z.object({
 });
 export type Outcome = z.infer<typeof outcomeSchema>;
 
+export const reportedBackupSchema = z.object({
+  completeAt: timeSchema.nullable(),
+  access: backupAccessSchema.optional(),
+});
+export type ReportedBackup = z.infer<typeof reportedBackupSchema>;
+
+/** False while the addon has stored nothing. */
+export function isStored(backup: ReportedBackup | null | undefined): boolean {
+  return Boolean(backup?.completeAt ?? backup?.access);
+}
+
 const reportSchema = z.object({
   site: text,
   /** The labels in force at the site. The operators' list of sites has the intended ones. */
@@ -65,7 +77,7 @@ const reportSchema = z.object({
   intervalSeconds: z.int().min(1).max(86_400),
   /** The machine that has written the report. */
   reporter: text,
-  /** Without a quorum, `updates`, `manifests` and `backup` are unknown, and so null or empty. */
+  /** Without a quorum, `updates` and `manifests` are unknown, and so null or empty. */
   hasQuorum: z.boolean(),
   isHighlyAvailable: z.boolean(),
   /** The ID of another running cluster that reports with this site's key. It is among the problems too. */
@@ -111,8 +123,8 @@ const reportSchema = z.object({
   remoteAccess: z
     .object({ publicKey: text, relay: text, isAlwaysOpen: z.boolean(), fingerprints: z.array(text) })
     .optional(),
-  /** Null without the addon `backup`. */
-  backup: z.object({ completeAt: timeSchema.nullable() }).nullable(),
+  /** The site's last complete backup, also one of an earlier cluster. Null if it has never had the addon. */
+  backup: reportedBackupSchema.nullable(),
   /** The last accepted revision of `trivet fleet apply`; null if there is none. */
   configuration: z
     .object({

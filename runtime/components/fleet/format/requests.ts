@@ -13,6 +13,9 @@ const rights: Readonly<Record<string, Right>> = {
   get: 'debug',
   describe: 'debug',
   secret: 'publish',
+  // Whoever chooses a site's data administers the site.
+  restore: 'publish',
+  'start-empty': 'publish',
 };
 
 /** Every action that is not known to only read counts as a change. */
@@ -55,6 +58,7 @@ export const parametersSchema = z
     version: z.string().regex(/^[\w.+~^-]{1,64}$/, 'must be a version such as 1.4'),
     /** As in `trivet update rollback`. */
     list: step,
+    backup: z.string().regex(/^[0-9a-f]{8}$/, 'must be the ID of a backup, such as 5e2c71a9'),
     minutes: z.int().min(1).max(maxOpenMinutes),
   })
   .partial();
@@ -68,6 +72,7 @@ export function formatParameters(parameters: Parameters = {}): string {
     parameters.key,
     version,
     list,
+    parameters.backup,
     minutes && `${minutes} min`,
     namespace && `-n ${namespace}`,
     allNamespaces && '-A',

@@ -8,6 +8,7 @@ import { locationSchema } from '../../bucket/bucket.ts';
 import { sitePattern } from '../declaration.ts';
 import { handoverSchema } from './handover.ts';
 import { deriveReaderKey, deriveSigningKey, type ReaderKey, readerSchema } from './keys.ts';
+import { reportedBackupSchema } from './report.ts';
 import { type Trust, trustSchema } from './trust.ts';
 
 const prefix = 's1.';
@@ -32,6 +33,12 @@ const fieldsSchema = z.object({
   seedNumber: z.int().default(0),
   credentialNumber: z.int().default(0),
   accessNumber: z.int().default(0),
+  /** The highest `epoch` of a handover. */
+  epoch: z.int().optional(),
+  /** Whether the site had backups in its settings when the key was made. It then never starts unasked. */
+  hasBackups: z.boolean().optional(),
+  /** In the key of a replacement: the backup that it waits for. With the password, it restores at once. */
+  awaits: z.object({ backup: reportedBackupSchema.nullable(), password: z.string().optional() }).optional(),
   /** The latest handover. All machines get it, because perhaps only one of them can open it. */
   handover: handoverSchema.nullable().default(null),
 });

@@ -28,7 +28,10 @@ export function mergeKeys(stored: SiteKey, own: SiteKey | null): SiteKey {
   const { bucket, credential, credentialNumber, accessNumber } =
     own.accessNumber > stored.accessNumber ? own : stored;
   const parts = { seed, formerSeed, seedNumber, bucket, credential, credentialNumber, accessNumber };
-  const merged = withTrust(changeSiteKey(stored, parts), laterTrust(stored.trust, own.trust));
+  const merged = withTrust(
+    withEpoch(changeSiteKey(stored, parts), own.epoch),
+    laterTrust(stored.trust, own.trust),
+  );
   return own.fleetKey === merged.fleetKey ? withHandover(merged, own.handover) : merged;
 }
 
@@ -69,5 +72,9 @@ function withTrust(key: SiteKey, trust: Trust): SiteKey {
 
 function withHandover(key: SiteKey, handover: Handover | null): SiteKey {
   const isNewer = handover?.origin === key.origin && handover.number > (key.handover?.number ?? 0);
-  return isNewer ? changeSiteKey(key, { handover }) : key;
+  return isNewer ? withEpoch(changeSiteKey(key, { handover }), handover.epoch) : key;
+}
+
+function withEpoch(key: SiteKey, epoch = 0): SiteKey {
+  return epoch > (key.epoch ?? 0) ? changeSiteKey(key, { epoch }) : key;
 }

@@ -123,7 +123,7 @@ export async function observeCluster(client: ApiClient, state: SiteState): Promi
     updates: await readUpdates(client, channel),
     manifests,
     releases,
-    backup: hasBackups ? { completeAt: await readBackupTime(client) } : null,
+    backup: hasBackups ? await readLastBackup(client) : null,
     configuration:
       revision === 0
         ? null
@@ -141,9 +141,9 @@ function systemOf(facts: Machine['system'] | undefined): Machine['system'] {
   return { name, architecture, target, version, state };
 }
 
-async function readBackupTime(client: ApiClient): Promise<number | null> {
-  const time = (await readBackupRecord({ client }))?.completeAt;
-  return time ? Math.round(time) : null;
+async function readLastBackup(client: ApiClient): Promise<Report['backup']> {
+  const { completeAt, access } = (await readBackupRecord({ client })) ?? {};
+  return { completeAt: completeAt ? Math.round(completeAt) : null, ...(access && { access }) };
 }
 
 async function readUpdates(client: ApiClient, channel: string | null): Promise<Report['updates']> {

@@ -3,9 +3,11 @@
  * reports for this site. Nothing is queued, because only the latest state counts.
  */
 import type { Clock } from '../../../base/clock.ts';
+import { orNull } from '../../../base/or-null.ts';
+import { contentOf } from '../../bucket/bucket.ts';
 import { Pace } from '../../bucket/pace.ts';
 import { maxFileBytes, pathOf } from '../format/layout.ts';
-import { openReport, type Report, sealReport } from '../format/report.ts';
+import { isStored, openReport, type Report, sealReport } from '../format/report.ts';
 import type { SiteAccess } from '../site-identity.ts';
 import { completeReport, isCoveredBy, type SiteState, stateDigest } from './plan-report.ts';
 
@@ -13,8 +15,8 @@ import { completeReport, isCoveredBy, type SiteState, stateDigest } from './plan
 const twinIntervals = 3;
 
 export class Reporter {
-  /** The time of the last report that this node has sent. */
-  sentAt: number | null = null;
+  /** The last report that this node has sent. */
+  sent: Pick<Report, 'time' | 'backup'> | null = null;
   readonly #clock: Clock;
   readonly #pace: Pace;
   #digest = '';
@@ -48,23 +50,28 @@ export class Reporter {
 
   async #send({ key, bucket }: SiteAccess, state: SiteState, readers: readonly string[]): Promise<void> {
     const path = pathOf('report', key.name);
-    // A server may allow only PUT, and a damaged report must be replaced.
-    const previous = await bucket
-      .get(path, maxFileBytes.report)
-      .then((file) => file && openReport(file, key, key.reader))
-      .catch(() => null);
+    const answer = await bucket.send({ method: 'GET', path, maxBytes: maxFileBytes.report });
+    // A server may allow only PUT, and a damaged report must be replaced. But a passing failure must not lose
+    // the last backup, which only the report names.
+    if (answer.status >= 429 && answer.status !== 501) contentOf(answer);
+    const previous = orNull(() => openReport(contentOf(answer), key, key.reader));
     const time = bucket.now();
     if (previous !== null && isCoveredBy(state, previous, time)) return;
-    const facts = { site: key.name, time, twin: this.#findTwin(state, previous) };
+    const backup = [state.backup, previous?.backup, key.awaits?.backup].find(isStored) ?? state.backup;
+    const facts = { site: key.name, time, backup, twin: this.#findTwin(state, previous) };
     const report = completeReport({ ...state, ...facts }, previous, this.#clock.wallNow());
     await bucket.put(path, sealReport(report, key.signer, [...readers, key.reader.publicKey]));
-    this.sentAt = time;
+    this.sent = { time, backup };
   }
 
   /** After a restore, the other cluster's report is older than ours. A twin keeps writing newer ones. */
   #findTwin({ clusterId, intervalSeconds }: SiteState, previous: Report | null): string | null {
     const now = this.#clock.now();
-    if (previous !== null && previous.clusterId !== clusterId && previous.time >= (this.sentAt ?? Infinity)) {
+    if (
+      previous !== null &&
+      previous.clusterId !== clusterId &&
+      previous.time >= (this.sent?.time ?? Infinity)
+    ) {
       const seconds = twinIntervals * Math.max(intervalSeconds, previous.intervalSeconds);
       this.#twin = { id: previous.clusterId, until: now + seconds * 1_000 };
     }

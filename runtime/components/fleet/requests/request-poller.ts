@@ -41,7 +41,8 @@ export class RequestPoller {
     return this.#runner.quickMilliseconds > 0 || this.#services.clock.now() < this.#othersQuickUntil;
   }
 
-  async step(site: SiteAccess, isLeader: boolean): Promise<void> {
+  /** @param isUrgent whether the site is closed until it gets a request */
+  async step(site: SiteAccess, isLeader: boolean, isUrgent = false): Promise<void> {
     const { clock, members } = this.#services;
     // The leader may have missed this machine's wish for quick polls.
     const patience = this.isQuick ? callMilliseconds : trustedIntervals * this.#intervalSeconds() * 1_000;
@@ -51,7 +52,7 @@ export class RequestPoller {
       const request = await this.#runner.poll(site);
       if (isLeader) await this.#tellOthers(noticeSchema.parse({ request }));
     };
-    await this.#pace.run(site, poll, { isImmediate: this.isQuick });
+    await this.#pace.run(site, poll, { isImmediate: this.isQuick, isUrgent });
   }
 
   /** The call answers for how much longer this machine's requests ask for quick polls. */

@@ -13,6 +13,7 @@ import type {
 } from '../../../kubernetes/api/schemas/generated/types/api-apps-v1.ts';
 import { clientAs, masterUser } from '../../../kubernetes/client/open-context.ts';
 import type { Server } from '../../component.ts';
+import type { FirstStart } from '../first-start/first-start.ts';
 import type { SiteRequest } from '../format/orders.ts';
 import type { Outcome } from '../format/report.ts';
 import { maxAnswerCharacters, type Parameters } from '../format/requests.ts';
@@ -25,6 +26,8 @@ export interface ActionServices {
   readonly socket: string;
   readonly server: Server;
   readonly hasQuorum: () => boolean;
+  /** Returns null unless the site is blank. */
+  readonly firstStart?: () => FirstStart | null;
 }
 
 /** All readers of reports see `text`. Only the asker gets `output` and `archive`. */
@@ -54,8 +57,20 @@ const apiMilliseconds = 60_000;
 export function runAction(services: ActionServices, order: Order): Promise<Result> {
   const action = apiActions.get(order.action);
   if (action !== undefined) return askApi(services, order, action);
+  if (order.action === 'restore' || order.action === 'start-empty') return endHold(services, order);
   const caller = { socket: services.socket, operator: `${order.by} (fleet request ${order.number})` };
   return asOperator(caller, (agent) => askAgent(agent, order));
+}
+
+async function endHold(services: ActionServices, order: Order): Promise<Result> {
+  const { action, password = '', force, parameters } = order;
+  const blank = services.firstStart?.();
+  if (!blank) throw new Error('The site has started its application, so nothing was changed.');
+  const done =
+    action === 'restore'
+      ? blank.order({ password, force, id: parameters?.backup ?? '' })
+      : blank.startEmpty();
+  return { state: 'done', text: await done };
 }
 
 async function askApi(services: ActionServices, order: Order, action: ApiAction): Promise<Result> {

@@ -50,7 +50,8 @@ export async function runSite(t: Test, siteKey: string) {
         server: { handleAs },
         client: componentClient({ handleAs }, userAgent),
         clock,
-        status: async () => ({ ...node.status(), system: system as never }),
+        status: async () => ({
+...node.status(), system: system as never, problems: (await machines.get(node.name)?.clusterProblems?.()) ?? [] }),
         addons: async () => ({ addons }) as never,
         use: async () => ({ site }) as never,
       }),

@@ -93,7 +93,9 @@ export function referencesOf(object: AnyObject): readonly Reference[] {
 export function referencesOfSetting(key: string, setting: unknown): readonly Reference[] {
   const names: string[] = [];
   walk(
-    key === 'addons.backup' ? { credentials: 'backup', ...objectAt(setting) } : setting,
+    key === 'addons.backup' && objectAt(setting).repository
+      ? { credentials: 'backup', ...objectAt(setting) }
+      : setting,
     '',
     (field, value) => {
       if (typeof value === 'string')

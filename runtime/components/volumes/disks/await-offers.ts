@@ -4,8 +4,8 @@ import path from 'node:path';
 import { pause } from '../../../base/clock.ts';
 import { timeoutSignal } from '../../../base/host/time.ts';
 import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
-import { resources } from '../../../kubernetes/client/object-ref.ts';
 import type { NodeServices } from '../../component.ts';
+import { hasApplication } from '../../first-start.ts';
 import { diskCalls, offerCalls } from './calls.ts';
 import { listEntries } from './entries.ts';
 
@@ -89,10 +89,5 @@ async function anyMayOffer(services: NodeServices, term: ControllerContext): Pro
 
 /** A cluster that has an application is not new. */
 async function isNew(term: ControllerContext): Promise<boolean> {
-  const selection = { namespace: '', fieldSelector: 'metadata.namespace!=kube-system' };
-  const client = term.clientOf('persistent-volume-binder');
-  for (const kind of [resources.persistentVolumeClaims, resources.pods])
-    if ((await client.list<unknown>({ ...kind, ...selection, metadataOnly: true })).items.length > 0)
-      return false;
-  return true;
+  return !(await hasApplication(term.clientOf('persistent-volume-binder')));
 }

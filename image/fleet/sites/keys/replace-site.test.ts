@@ -1,0 +1,99 @@
+/** `trivet fleet replace` and the whole addon, with a simulated restore. */
+import { mkdtempDisposableSync, readdirSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import type { Test } from 'tap';
+import t from 'tap';
+import { sealAccess } from '../../../../runtime/cluster/backup/reported-backup.ts';
+import { repositorySchema } from '../../../../runtime/cluster/backup/repository.ts';
+import { provideOperatorKey } from '../../../../runtime/cluster/operator/operator-key.ts';
+import { servePuts } from '../../../../runtime/components/bucket/testing/put-server.ts';
+import { readFirstStart } from '../../../../runtime/components/first-start.ts';
+import { pathOf } from '../../../../runtime/components/fleet/format/layout.ts';
+import { sealReport } from '../../../../runtime/components/fleet/format/report.ts';
+import type { SiteKey } from '../../../../runtime/components/fleet/format/site-key.ts';
+import { healthyReport } from '../../../../runtime/components/fleet/testing/reports.ts';
+import { runSite } from '../../../../runtime/components/fleet/testing/run-site.ts';
+import { until } from '../../../../runtime/testing/until.ts';
+import { bucketKey } from '../../testing/seaweed.ts';
+import { openBucket, readFleet } from '../fleet-directory.ts';
+import { openDesk } from '../testing/desk.ts';
+
+t.setTimeout(180_000);
+
+const repository = repositorySchema.parse({ address: 's3:https://own.test/oslo', password: 'old words' });
+
+/** `oslo` has made a backup, and has been silent for a day. */
+async function openDeadSite(t: Test, epoch: number | null) {
+  const folder = mkdtempDisposableSync(`${tmpdir()}/desk-`);
+  t.teardown(folder.remove);
+  const desk = await openDesk(folder.path, `s3:${(await servePuts(t)).address}`);
+  await desk.trivet('fleet add oslo');
+  const [key, fleet] = [desk.keyIn('site-oslo/oslo'), await readFleet(desk.at('fleet'))];
+  const operators = [provideOperatorKey(desk.at('keys')).publicKey];
+  const time = Date.now() - 86_400_000;
+  const backup = { completeAt: time, access: sealAccess({ id: '0000000a', repository, epoch }, operators) };
+  const report = healthyReport('oslo', { time, backup });
+  const file = sealReport(report, key.signer, [...fleet.readers, key.reader.publicKey]);
+  await openBucket(fleet, bucketKey).put(pathOf('report', 'oslo'), file);
+  return { ...desk, key, machines: report.machines };
+}
+
+async function switchOn(t: Test, key: SiteKey, newest = '0000000a') {
+  const site = await runSite(t, key.text);
+  site.answer = async ({ method }) =>
+    method === 'restore.list'
+      ? [{ id: newest, madeAt: 'today' }]
+      : { saved: { backup: { id: newest, madeAt: 'today' }, manifest: { volumes: [] } } };
+  const eventually = <Result>(what: string, test: () => Result) => until(what, () => site.tick(30).then(test));
+  const restores = () => site.calls.filter((call) => call.includes('restore.site '));
+  const problems = () => site.machines.get('oslo-2')!.clusterProblems!();
+  const untilProblem = (pattern: RegExp) =>
+    eventually(`${pattern}`, async () => pattern.test(JSON.stringify(await problems())));
+  return { ...site, eventually, restores, untilProblem };
+}
+
+t.test('a replacement restores the old folder with its new credential, and backs up elsewhere', async (t) => {
+  const desk = await openDeadSite(t, 0);
+  t.match(await desk.trivet('fleet replace oslo --out lost'), /^0 .*restore the backup 0000000a/s);
+  t.match(await desk.trivet('fleet replace oslo --out new'), /^0 .*restore the backup 0000000a/s, 'twice');
+  const key = desk.keyIn('new/oslo');
+  t.equal(readdirSync(desk.at('new/oslo/bundles')).length, desk.machines.length);
+  t.ok(key.epoch! > desk.keyIn('lost/oslo').epoch! && key.credential.id !== desk.key.credential.id);
+  t.notMatch(desk.read('fleet/fleet.json'), repository.password);
+  const site = await switchOn(t, key);
+  const call = await site.eventually('the restore begins', () => site.restores()[0]);
+  t.match(call, new RegExp(`backups/oslo/0".*old words.*${key.credential.id}.*"id":"0000000a"`));
+  await site.tick(5);
+  t.equal(site.restores().length, 1, 'on one machine');
+  t.equal(await readFirstStart(site.client), 'held');
+});
+
+t.test('a replacement waits for a decision if the old machine has made a newer backup', async (t) => {
+  const desk = await openDeadSite(t, 0);
+  await desk.trivet('fleet replace oslo --out new');
+  const site = await switchOn(t, desk.keyIn('new/oslo'), '0000000b');
+  await site.untilProblem(/AwaitsRestore.*has since made 0000000b/);
+  t.same(site.restores(), []);
+  await site.eventually('it is reported', () =>
+    desk
+      .trivet('fleet request oslo start-empty')
+      .then((text) => text.startsWith('0') || Promise.reject(text)),
+  );
+  await site.eventually('the site starts', async () => (await readFirstStart(site.client)) === 'started');
+});
+
+t.test('a blank machine with the old key waits, and learns its own repository from a request', async (t) => {
+  const desk = await openDeadSite(t, null);
+  const site = await switchOn(t, desk.key);
+  await site.untilProblem(/AwaitsRestore/);
+  t.match(await desk.trivet('fleet replace oslo'), /^1 .*may still be working/s);
+  t.match((await desk.untilReport('oslo', ({ backup }) => backup)).backup, { access: { id: '0000000a' } });
+  await site.eventually('it is reported', () =>
+    desk.trivet('fleet request oslo restore').then((text) => text.startsWith('0') || Promise.reject(text)),
+  );
+  t.match(
+    await site.eventually('the restore begins', () => site.restores()[0]),
+    /own\.test\/oslo.*old words/,
+  );
+  t.notMatch(JSON.stringify([await desk.untilReport('oslo', () => true), site.lines]), /own\.test|old words/);
+});

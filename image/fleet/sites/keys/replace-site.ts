@@ -1,0 +1,90 @@
+/** `trivet fleet replace`: ends the rights of a site's machines, and prepares their successors. */
+
+import { timeOf } from '../../../../runtime/base/clock.ts';
+import { duration } from '../../../../runtime/components/dashboard/page/format.ts';
+import { configurationSchema } from '../../../../runtime/components/fleet/format/orders.ts';
+import type { Report } from '../../../../runtime/components/fleet/format/report.ts';
+import { changeSiteKey, type SiteKey } from '../../../../runtime/components/fleet/format/site-key.ts';
+import { BuildError } from '../../../base/build-error.ts';
+import { readOrder } from '../order-files.ts';
+import type { Predecessor } from '../replacement-devices.ts';
+import type { Change } from './change-keys.ts';
+import { keysOf } from './fleet-trust.ts';
+import type { ReplacedSite } from './key-records.ts';
+import { handOver, type NewCredentials } from './rotate-sites.ts';
+import { writeRotationFiles } from './rotation-files.ts';
+
+export interface Replacement {
+  /** `carry`: the bundles order the restore. `hold`: they wait for a request. `empty`: they need neither. */
+  readonly data: 'carry' | 'hold' | 'empty';
+  /** Consent to replace a site that still reports. */
+  readonly cutsOff: boolean;
+  readonly credentials: NewCredentials;
+  /** Returns the password of the backups. */
+  readonly openCopies: (copies: readonly string[]) => string;
+  /** Creates the folder. */
+  readonly writeDevices: (folder: string, key: SiteKey, predecessor: Predecessor) => Promise<unknown>;
+}
+
+export function replaceSite({ data, cutsOff, credentials, openCopies, writeDevices }: Replacement): Change {
+  return async (access, [survey]) => {
+    const { site, report } = survey!;
+    if (report && !cutsOff) requireSilence(report, access.bucket.now());
+    const keys = keysOf(site);
+    // An earlier replacement may have been lost before it could report.
+    const old = report ? describeReplaced(report) : keys.rotation?.replaces;
+    const backup = old?.backup ?? null;
+    const hasData = data !== 'empty' && (old === undefined || backup !== null);
+    const isCarried = hasData && data === 'carry' && Boolean(backup?.completeAt && backup.access);
+    const awaits = { backup, ...(isCarried && { password: openCopies(backup!.access!.copies) }) };
+    const published = await readOrder(access, 'configuration', site, configurationSchema);
+    const made = handOver(access, survey!, { hasSeed: true, credentials, isByHand: true, revokes: true });
+    const key = changeSiteKey(made, hasData ? { awaits } : {});
+    keys.former = [];
+    keys.rotation = { ...keys.rotation, isRevoked: true, replaces: old };
+    const write = (folder: string) =>
+      writeDevices(folder, key, { site, published, machines: old?.machines ?? [] });
+    const steps = await writeRotationFiles(credentials.out, [key], { isByHand: true, writeDevices: write });
+    const image = old?.system ? `an image of ${old.system} or later` : 'the image that the site has run';
+    return [
+      `The old machines of ${site.name} get no more orders, and cannot read later backups in the fleet’s bucket.`,
+      describeData(site.name, hasData ? awaits : null, access.bucket.now()),
+      ...steps.slice(0, 1),
+      'Delete the old credential there now, because it can still erase the site’s backups.',
+      `Write ${image} to each new machine: trivet flash IMAGE DEVICE --config ${credentials.out}/${site.name}/bundles/ID`,
+    ];
+  };
+}
+
+/** A mistyped name must not cut a working site off. */
+function requireSilence({ site, time, intervalSeconds }: Report, now: number): void {
+  const seconds = Math.max(0, (now - time) / 1_000);
+  if (seconds < 1.5 * intervalSeconds)
+    throw new BuildError(
+      'keys',
+      `${site} has reported ${duration(seconds)} ago, so it may still be working. Nothing was changed. If it is dead or stolen, add --cut-off. If only some of its machines are lost, see docs/cluster.md.`,
+    );
+}
+
+function describeReplaced({ machines, backup, addons }: Report): ReplacedSite {
+  const system = machines.find((one) => one.system)?.system;
+  return {
+    machines: machines.map(({ name, isWitness = false }) => ({ name, isWitness })),
+    system: system ? `${system.name} ${system.version}` : undefined,
+    backup: backup ?? (addons.some(({ name }) => name === 'backup') ? { completeAt: null } : null),
+  };
+}
+
+function describeData(site: string, awaits: SiteKey['awaits'] | null, now: number): string {
+  if (!awaits) return 'The new machines start the application empty, without a backup.';
+  const { backup, password } = awaits;
+  const request = `trivet fleet request ${site}`;
+  if (!backup?.access)
+    return `No report names a backup, so the application waits for "trivet restore --from ADDRESS" at the site, or for "${request} start-empty".`;
+  const age =
+    backup.completeAt &&
+    `of ${timeOf(backup.completeAt)}, ${duration((now - backup.completeAt) / 1_000)} ago`;
+  return password === undefined
+    ? `The last backup is ${age || 'incomplete'}. The application waits for: ${request} restore`
+    : `The new machines restore the backup ${backup.access.id} ${age}, and only then start the application.`;
+}
