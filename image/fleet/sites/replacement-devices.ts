@@ -1,4 +1,4 @@
-/** Plans the machines that replace those of a site, with the network in which they must find the bucket. Pure. */
+/** Plans the machines that replace those of a site, with the settings of its network. Pure. */
 
 import { networkSecret } from '../../../runtime/components/network/declaration.ts';
 import { readSiteNetwork } from '../../../runtime/config/machine/site-network.ts';
@@ -13,7 +13,7 @@ import { devicesOf } from './site-batches.ts';
 
 export interface Predecessor {
   readonly site: SiteEntry;
-  /** Those of the last report; empty without one. */
+  /** The machines in the last report; empty without one. */
   readonly machines: ReplacedSite['machines'];
   readonly published: Content | null;
 }

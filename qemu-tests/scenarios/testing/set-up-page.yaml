@@ -21,7 +21,10 @@ files:
       [Service]
       ExecStart=/usr/bin/busybox sh /usr/lib/shop
   # Shortens the three minutes without contact to one.
-  - { path: /usr/lib/systemd/system/trivet-contact.timer.d/test.conf, content: "[Timer]\nOnUnitActiveSec=25\n" }
+  - {
+      path: /usr/lib/systemd/system/trivet-contact.timer.d/test.conf,
+      content: "[Timer]\nOnUnitActiveSec=25\n",
+    }
   - { path: /usr/lib/shop, source: set-up-page.sh }
   - path: /usr/lib/take-lease
     mode: "0755"

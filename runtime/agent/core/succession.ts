@@ -28,7 +28,8 @@ export class Succession {
 
   /**
    * Moves this node from its old cluster to the successor cluster. The node moves only if the old cluster has
-   * no leader, or has only waited for that restore. Otherwise both clusters are alive, and a person must decide.
+   * no leader, or has only waited for that restore. Otherwise both clusters are alive, and a person must
+   * decide.
    */
   follow(successor: string, charter: Charter | null): void {
     const member = this.#node.member;

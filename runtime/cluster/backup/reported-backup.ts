@@ -1,4 +1,4 @@
-/** A site's last complete backup, as its fleet knows it. With it, an operator can order a restore from afar. */
+/** A site's last complete backup, as its fleet knows it. An operator needs it to order a restore. */
 import { hash } from 'node:crypto';
 import * as z from 'zod';
 import { openSealedText, sealText } from '../certificates/authority.ts';

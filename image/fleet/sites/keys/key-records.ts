@@ -8,7 +8,7 @@ import {
   signedDocumentSchema,
 } from '../../../../runtime/machine/updates/source/signed-document.ts';
 
-/** What the last report of a site has said before its key was revoked. */
+/** The facts from a site's last report before its key was revoked. */
 const replacedSchema = z.strictObject({
   machines: z.array(z.strictObject({ name: z.string(), isWitness: z.boolean() })),
   /** The name and version of its system image. */

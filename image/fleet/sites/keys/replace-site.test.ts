@@ -44,7 +44,8 @@ async function switchOn(t: Test, key: SiteKey, newest = '0000000a') {
     method === 'restore.list'
       ? [{ id: newest, madeAt: 'today' }]
       : { saved: { backup: { id: newest, madeAt: 'today' }, manifest: { volumes: [] } } };
-  const eventually = <Result>(what: string, test: () => Result) => until(what, () => site.tick(30).then(test));
+  const eventually = <Result>(what: string, test: () => Result) =>
+    until(what, () => site.tick(30).then(test));
   const restores = () => site.calls.filter((call) => call.includes('restore.site '));
   const problems = () => site.machines.get('oslo-2')!.clusterProblems!();
   const untilProblem = (pattern: RegExp) =>

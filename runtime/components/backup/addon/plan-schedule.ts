@@ -13,7 +13,7 @@ export const recordSchema = z.object({
   since: z.number(),
   triedAt: z.number().nullable(),
   completeAt: z.number().nullable(),
-  /** What an operator needs to restore the last complete backup, or else any, for the fleet's report. */
+  /** The last complete backup, or else an incomplete one, for the fleet's report. */
   access: backupAccessSchema.optional(),
   /** The runs since the last scheduled time that have failed or were cut off. */
   failures: z.int(),

@@ -38,7 +38,7 @@ export function checkBackup(
   });
 }
 
-/** The agent restarts as the first member of the restored cluster, so this ends only with `context.signal`. */
+/** After a success, this waits for the agent to restart as the first member of the restored cluster. */
 export async function restoreSite(
   context: ComponentContext,
   key: SiteKey,

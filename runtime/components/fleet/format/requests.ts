@@ -13,7 +13,7 @@ const rights: Readonly<Record<string, Right>> = {
   get: 'debug',
   describe: 'debug',
   secret: 'publish',
-  // Whoever chooses a site's data administers the site.
+  // The choice of a site's data is as powerful as publishing for it.
   restore: 'publish',
   'start-empty': 'publish',
 };

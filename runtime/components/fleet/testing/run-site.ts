@@ -51,7 +51,10 @@ export async function runSite(t: Test, siteKey: string) {
         client: componentClient({ handleAs }, userAgent),
         clock,
         status: async () => ({
-...node.status(), system: system as never, problems: (await machines.get(node.name)?.clusterProblems?.()) ?? [] }),
+          ...node.status(),
+          system: system as never,
+          problems: (await machines.get(node.name)?.clusterProblems?.()) ?? [],
+        }),
         addons: async () => ({ addons }) as never,
         use: async () => ({ site }) as never,
       }),
