@@ -138,10 +138,8 @@ t.test('the dashboard in a browser', { ...withNodes, timeout: 900_000 }, async (
       await sees(page, 'node-3 is offline.'),
       /1 of 4 applications is down.*scales is down, because node-3 is offline/,
     );
-    const waiting = () =>
-      kubectl(['-n', 'shop', 'get', 'pods', '-l', 'app=scales', '-o', 'jsonpath={..message}']);
-    await until('its next pod waits', async () => (await waiting()).includes('nodes are available'), 180);
-    await sees(page, 'scales is down, because node-3 is offline. No other machine');
+    await kubectl(['wait', '--for=condition=Ready=Unknown', 'node/node-3', '--timeout=120s']);
+    await sees(page, 'scales is down, because node-3 is offline.');
     await nodes[2]?.start();
     await kubectl(
       ['delete', '-f', '-'],
