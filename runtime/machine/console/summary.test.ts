@@ -88,6 +88,13 @@ t.test('the way to a new network comes before all else, also on a blank machine'
   });
 });
 
+t.test('a replacement says that it waits for its data, unless it lacks a network', async (t) => {
+  const problems = [problem('ComponentFailing'), problem('AwaitsRestore')];
+  for (const application of ['none', 'down', 'running'] as const)
+    t.match(summaryOf(problems, { application }), { code: 'AwaitsRestore', headline: /saved data/ });
+  t.equal(summaryOf([...problems, problem('SetUpPageOpen')]).code, 'SetUpPageOpen');
+});
+
 t.test('no text of a problem reaches the summary', async (t) => {
   const text = 'password=hidden';
   const texts = {
