@@ -40,7 +40,7 @@ export const loadBalancer = {
     },
     ServiceWithoutAddress: {
       isHealth: true,
-      staff: 'The application lacks its network address. If this lasts for ten minutes, call your support.',
+      staff: 'The application lacks its network address. If this lasts, call your support.',
       help: 'A Service of type LoadBalancer has no address, or not the requested one. Free one, or extend the range.',
     },
     ServiceAddressDiffers: {

@@ -50,24 +50,21 @@ export const problems = {
       kind: 'NoQuorum',
       severity: 'critical',
       command: 'trivet status',
-      staff:
-        'This machine does not reach the others. Check that all machines have power, and that their network cables are plugged in.',
+      staff: 'This machine does not reach the others. Check the power and network cables of all.',
       help: 'A machine reaches no quorum. Switch the missing voters on, or [recover](backup.md#recovery-without-a-quorum).',
     },
     MachineOffline: {
       kind: 'MachineOffline',
       command: 'trivet status',
-      staff:
-        'A machine is off. Check the power and the network cable. If that does not help, call your support.',
+      staff: 'A machine is off. Check the power and the network cable, or call your support.',
       help: 'A member does not answer. Check its power and its cable.',
     },
     MachineMissing: {
       kind: 'NotHighlyAvailable',
       followsOffline: true,
       command: 'trivet status',
-      staff:
-        'This site lacks a machine. If you have got a new one, plug it in. Otherwise, call your support.',
-      help: 'The cluster has fewer members than `cluster.expect`, and fewer than three. Add a machine, or lower that setting.',
+      staff: 'This site lacks a machine. Plug a new one in, or call your support.',
+      help: 'The cluster is smaller than `cluster.expect`. Add a machine.',
     },
     NotHighlyAvailable: {
       kind: 'NotHighlyAvailable',

@@ -23,7 +23,7 @@ export const volumes = {
     },
     VolumeFilling: {
       staff: 'The storage of the application is nearly full. Call your support.',
-      help: 'A PVC is at least 85% full, and critical from 98% on. Delete files in it, or [enlarge it](volumes.md#sizes).',
+      help: 'A PVC is 85% full. Delete files, or [enlarge it](volumes.md#sizes).',
     },
     UnclaimedData: {
       command: 'trivet volumes',

@@ -6,13 +6,13 @@ const defaultPort = 7080;
 export const statusPage = {
   name: 'status-page',
   folder: 'summary/page',
-  summary: 'Serve a page without a login that says whether the site is working',
+  summary: 'Show without a login whether the site works',
   example: 'trivet enable status-page',
   settings: {
     port: {
       default: defaultPort,
       range: [1024, 65_535],
-      meaning: 'The TCP port of the page, for plain HTTP.',
+      meaning: 'The page’s HTTP port.',
     },
   },
   memory: { mebibytes: 1, remark: 'estimated' },
