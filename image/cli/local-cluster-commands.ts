@@ -26,6 +26,9 @@ export const localClusterCommands: readonly Command[] = [
       ['--offline', 'Give nodes and pods no way out of the cluster’s network'],
       ['--ip-family <family>', 'Give the nodes’ network ipv4 (the default), dual, or only ipv6'],
       ['--slots', 'Give the nodes A/B slots, to rehearse updates, rollbacks, reboots and resets'],
+      withRule(['--watch', 'Bring each saved file into the running application, until Ctrl-C'], {
+        excludes: ['--slots', '--api-only', '--json'],
+      }),
       ['--api-only', 'Start only the Kubernetes API, as without root'],
       ['--kubeconfig <file>', 'Add the cluster to this file (default: the kubeconfig that kubectl uses)'],
       ['--timeout <seconds>', 'Give up if the nodes are not ready after this time', 120],

@@ -90,6 +90,10 @@ export async function upCommand(input: Input): Promise<void> {
   const [recipe] = input.args;
   const recipeFile = recipe === undefined ? null : findRecipe(recipe);
   const isApiOnly = input.flag('apiOnly') || process.geteuid?.() !== 0;
+  if (input.flag('watch') && (recipeFile === null || isApiOnly))
+    throw new BuildError('usage', '--watch needs a recipe and pods: sudo trivet up RECIPE --watch');
+  // A fault in `develop.watch` must not show only after the start of the cluster.
+  const watching = input.flag('watch') && (await (await import('./watch.ts')).prepareWatch(recipeFile!));
   const said = new Set<string>();
   const say = (text: string): void => {
     said.add(text);
@@ -157,6 +161,7 @@ export async function upCommand(input: Input): Promise<void> {
     application,
   };
   printText(input, report, `${formatReport(report)}\n`);
+  if (watching) await watching({ ...shared, nodes: undefined });
   if (!application?.release || !isUndone(application)) return;
   const verdict = describeVerdict(application.release);
   const advice = `Correct the recipe, and run this command again. To try the same release again: trivet update retry${optionFor(report.context)}`;

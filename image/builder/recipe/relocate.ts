@@ -10,11 +10,18 @@ const pathFields = ['certificates', 'keys', 'manifests', 'kustomize', 'ship'];
 
 /** @param to null for absolute paths */
 export function relocate(written: Written, from: string, to: string | null): Written {
+  return mapPaths(written, (name) => {
+    if (path.isAbsolute(name)) return name;
+    if (to === null) return path.join(from, name);
+    return path.relative(to, path.join(from, name)).replaceAll(path.sep, '/') || '.';
+  });
+}
+
+/** Replaces each path of a file or folder on this computer. */
+export function mapPaths(written: Written, change: (name: string) => string): Written {
   const move = (value: unknown): unknown => {
     if (Array.isArray(value)) return value.map(move);
-    if (typeof value !== 'string' || path.isAbsolute(value) || value.includes('-----BEGIN')) return value;
-    if (to === null) return path.join(from, value);
-    return path.relative(to, path.join(from, value)).replaceAll(path.sep, '/') || '.';
+    return typeof value !== 'string' || value.includes('-----BEGIN') ? value : change(value);
   };
   const moved = new Map(Object.entries(written));
   for (const field of pathFields) {

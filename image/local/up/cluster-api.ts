@@ -12,7 +12,7 @@ import { openApi } from './until-ready.ts';
 
 export type ClusterApi = ReturnType<typeof openClusterApi>;
 
-export function openClusterApi(plan: ClusterPlan, cluster: ControlledCluster) {
+export function openClusterApi(plan: ClusterPlan, cluster: Pick<ControlledCluster, 'endpoints' | 'isOn'>) {
   const opened = new Map<string, ApiAccess>();
   const onAny = <T>(request: (api: ApiAccess) => Promise<T>): Promise<T> => {
     const running = cluster.endpoints.filter(({ name }) => cluster.isOn(name));

@@ -14,7 +14,7 @@ import { type LocalContent, Shipping } from './convert/shipped.ts';
 import { type Mount, planMounts } from './convert/sources.ts';
 import { type ComposeSummary, summarize } from './convert/summary.ts';
 import { findComposeFiles, loadProject } from './load/load-project.ts';
-import type { ComposeService, KeyPath } from './load/model.ts';
+import type { ComposeService, KeyPath, LoadedProject } from './load/model.ts';
 import { findPrivate, kindOf, readSmall } from './local-files.ts';
 import { SiteVariables } from './site-variables.ts';
 
@@ -55,10 +55,21 @@ export interface ComposeRendering {
   readonly warn: (text: string) => void;
 }
 
+/** The project, and the absolute paths of its Compose files, and of the files and folders that it mounts. */
+export interface ComposeInputs {
+  readonly loaded: LoadedProject;
+  readonly files: readonly string[];
+  readonly mounted: readonly string[];
+}
+
 /** @throws BuildError that names each key that cannot work */
 export async function renderCompose(
   rendering: ComposeRendering,
-): Promise<{ readonly manifests: readonly ParsedManifest[]; readonly summary: ComposeSummary }> {
+): Promise<{
+  readonly manifests: readonly ParsedManifest[];
+  readonly summary: ComposeSummary;
+  readonly inputs: ComposeInputs;
+}> {
   const { place, name, images, shell, warn } = rendering;
   const options = composeOptionsOf(rendering.compose, (one) => path.resolve(rendering.directory, one));
   const { profiles = [], namespace = 'default', envFiles } = options;
@@ -116,7 +127,11 @@ export async function renderCompose(
   conversion.requireNoRefusal();
   const converted = conversion.manifests.map((one) => variables.toRules(one));
   const manifests = [...missingNamespaces([{ namespace }], []), ...converted];
-  return { manifests, summary: summarize(groups, inputs) };
+  return {
+    manifests,
+    summary: summarize(groups, inputs),
+    inputs: { loaded, files, mounted: [...contents.keys()] },
+  };
 }
 
 async function filesAt(localPath: string, place: string): Promise<readonly string[]> {

@@ -12,12 +12,13 @@ import type { ApplicationContext } from '../context.ts';
 import type { ComposeSummary } from './convert/summary.ts';
 import { neededAddons, siteOf } from './needed-addons.ts';
 import { RecipeImages } from './recipe-images.ts';
-import { renderCompose } from './render-compose.ts';
+import { type ComposeInputs, renderCompose } from './render-compose.ts';
 
 export interface Composed {
   readonly located: LocatedRecipe;
   readonly manifests: readonly ParsedManifest[];
   readonly summary?: ComposeSummary;
+  readonly inputs?: ComposeInputs;
   /** The recipe's images as a recipe would name them, without the archives of builds. */
   readonly unbuilt?: RecipeImage[];
 }
@@ -32,7 +33,7 @@ export async function withCompose(
   const { directory, environment, warn } = context;
   const place = `${file}: compose`;
   const images = new RecipeImages(located, architecture, context);
-  const { manifests, summary } = await renderCompose({
+  const { manifests, summary, inputs } = await renderCompose({
     compose,
     place,
     directory,
@@ -63,6 +64,7 @@ export async function withCompose(
   return {
     manifests,
     summary,
+    inputs,
     unbuilt: images.entries.map(({ image, unbuilt = image }) => unbuilt),
     located: {
       ...located,

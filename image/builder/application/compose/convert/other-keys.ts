@@ -4,13 +4,17 @@ import type { Conversion } from './conversion.ts';
 
 const words = (text: string): readonly string[] => text.split(/\s+/);
 
-/** `platform` is checked with the images. The loader has applied `profiles` and the keys after it. */
+/**
+ * `platform` is checked with the images. `develop` is for `trivet up --watch`. The loader has applied
+ * `profiles` and the keys after it.
+ */
 const implemented =
   words(`image build platform command entrypoint environment labels annotations container_name
   hostname working_dir user group_add restart scale ports expose networks network_mode links extra_hosts dns
   dns_search dns_opt volumes volumes_from tmpfs secrets configs devices depends_on healthcheck deploy mem_limit
   mem_reservation cpus shm_size stop_grace_period stop_signal privileged read_only init tty stdin_open cap_add
-  cap_drop security_opt sysctls ulimits domainname pid ipc post_start pre_stop profiles env_file label_file extends`);
+  cap_drop security_opt sysctls ulimits domainname pid ipc post_start pre_stop develop
+  profiles env_file label_file extends`);
 
 /** The service would not do its job without these keys. */
 const refused: Readonly<Record<string, string>> = {
@@ -24,7 +28,7 @@ const refused: Readonly<Record<string, string>> = {
 const withoutEffect: Readonly<Record<string, string>> = {
   logging: 'The machines rotate all logs, and can send them on (docs/monitoring.md).',
   'pull_policy pull_refresh_after': 'Images are part of the system image.',
-  'attach develop': 'It is for development with Docker.',
+  attach: 'It is for development with Docker.',
   mac_address: 'A pod is not on the machine’s network. Use "network_mode: host" for that.',
   external_links: 'Reach other workloads by the name of their Service.',
   device_cgroup_rules: 'List each device under "devices".',

@@ -136,6 +136,7 @@ const serviceFields = fields({
     abbreviated('path', fields({ path: hostPath, required: boolean, format: oneOf('raw') }, ['path'])),
   ),
   label_file: oneOrListOf(hostPath),
+  develop: fields({ watch: listOf(fields({ path: hostPath, initial_sync: boolean })) }),
   extends: abbreviated('service', fields({ service: text, file: hostPath }, ['service'])),
   build: abbreviated(
     'context',

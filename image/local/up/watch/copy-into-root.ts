@@ -1,0 +1,72 @@
+/**
+ * Copies a file into the root of a running container, which needs no program of the container. The container
+ * may change its links at any moment, so each step is opened by itself, and links are resolved inside the root.
+ */
+
+import fs from 'node:fs';
+import path from 'node:path';
+
+const { O_DIRECTORY, O_NOFOLLOW } = fs.constants;
+const maxLinks = 40;
+
+/** A missing source removes the target. A folder is copied without its entries. */
+export function copyIntoRoot(
+  root: string,
+  { source, target }: Readonly<Record<'source' | 'target', string>>,
+) {
+  using stack = new DisposableStack();
+  const from = fs.lstatSync(source, { throwIfNoEntry: false });
+  const folder = openFolder(stack, root, from?.isDirectory() ? target : path.posix.dirname(target), !!from);
+  if (folder === null || from?.isDirectory()) return;
+  const [place, fresh] = [`${folder}/${path.posix.basename(target)}`, `${folder}/.trivet-${process.pid}`];
+  const old = fs.lstatSync(place, { throwIfNoEntry: false });
+  if (from === undefined) return remove(place, old);
+  if (from.isSymbolicLink()) fs.symlinkSync(fs.readlinkSync(source), fresh);
+  else if (from.isFile())
+    fs.writeFileSync(fresh, fs.readFileSync(source), { flag: 'wx', mode: modeOf(from) });
+  else return;
+  const { uid, gid } = old ?? fs.statSync(folder);
+  fs.lchownSync(fresh, uid, gid);
+  // A server that reloads must never read half a file.
+  fs.renameSync(fresh, place);
+}
+
+function modeOf({ mode }: fs.Stats): number {
+  return mode & 0o100 ? 0o755 : 0o644;
+}
+
+/** A folder with files that the container has made stays, because a recursive removal could follow a link. */
+function remove(place: string, old: fs.Stats | undefined): void {
+  if (old?.isDirectory()) {
+    if (fs.readdirSync(place).length === 0) fs.rmdirSync(place);
+  } else if (old) fs.unlinkSync(place);
+}
+
+/** Returns a path that leads to the folder through its descriptor; null if it is missing and not created. */
+function openFolder(stack: DisposableStack, root: string, folder: string, creates: boolean): string | null {
+  const open = (name: string, flags: number) =>
+    `/proc/self/fd/${stack.adopt(fs.openSync(name, O_DIRECTORY | flags), fs.closeSync)}`;
+  const opened = [open(root, 0)];
+  const steps = folder.split('/');
+  for (let links = 0, step = steps.shift(); step !== undefined; step = steps.shift()) {
+    if (step === '..' && opened.length > 1) opened.pop();
+    if (['', '.', '..'].includes(step)) continue;
+    const next = `${opened.at(-1)}/${step}`;
+    const found = fs.lstatSync(next, { throwIfNoEntry: false });
+    if (found?.isSymbolicLink()) {
+      if (++links > maxLinks) throw new Error(`${folder} has a circle of links`);
+      const goal = fs.readlinkSync(next);
+      if (goal.startsWith('/')) opened.length = 1;
+      steps.unshift(...goal.split('/'));
+      continue;
+    }
+    if (found === undefined && !creates) return null;
+    if (found === undefined) {
+      const { uid, gid } = fs.statSync(opened.at(-1)!);
+      fs.mkdirSync(next, 0o755);
+      fs.lchownSync(next, uid, gid);
+    }
+    opened.push(open(next, O_NOFOLLOW));
+  }
+  return opened.at(-1)!;
+}
