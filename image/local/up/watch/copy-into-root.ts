@@ -6,7 +6,7 @@
 import fs from 'node:fs';
 import path from 'node:path';
 
-const { O_DIRECTORY, O_NOFOLLOW } = fs.constants;
+const { O_DIRECTORY, O_NOFOLLOW, O_NONBLOCK, O_WRONLY } = fs.constants;
 const maxLinks = 40;
 
 /** A missing source removes the target. A folder is copied without its entries. */
@@ -21,13 +21,19 @@ export function copyIntoRoot(
   const [place, fresh] = [`${folder}/${path.posix.basename(target)}`, `${folder}/.trivet-${process.pid}`];
   const old = fs.lstatSync(place, { throwIfNoEntry: false });
   if (from === undefined) return remove(place, old);
+  // Some programs watch a file and not its name, and would miss all changes after it was replaced.
+  if (from.isFile() && old?.isFile() && !((from.mode | old.mode) & 0o100)) {
+    const descriptor = stack.adopt(fs.openSync(place, O_WRONLY | O_NOFOLLOW | O_NONBLOCK), fs.closeSync);
+    const content = fs.readFileSync(source);
+    fs.writeFileSync(descriptor, content);
+    return fs.ftruncateSync(descriptor, content.length);
+  }
   if (from.isSymbolicLink()) fs.symlinkSync(fs.readlinkSync(source), fresh);
   else if (from.isFile())
     fs.writeFileSync(fresh, fs.readFileSync(source), { flag: 'wx', mode: modeOf(from) });
   else return;
   const { uid, gid } = old ?? fs.statSync(folder);
   fs.lchownSync(fresh, uid, gid);
-  // A server that reloads must never read half a file.
   fs.renameSync(fresh, place);
 }
 
