@@ -83,6 +83,7 @@ t.test('the product accepts every YAML example', async (t) => {
       '# For Compose',
       '# For Compose',
       '# For Compose',
+      '# For Compose',
       '# For Prometheus, under scrape_configs',
       '# For the chart kube-prometheus-stack',
       '# For Compose',

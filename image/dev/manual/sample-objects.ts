@@ -40,5 +40,5 @@ export const samplePorts = [
 export const sampleSite: Scope = {
   site: { name: 'oslo' },
   labels: { region: 'north' },
-  values: { sign: 'Kari\'s "Kiosk"', tills: '3' },
+  values: { zone: 'Europe/Oslo', sign: 'Kari\'s "Kiosk"', tills: '3' },
 };
