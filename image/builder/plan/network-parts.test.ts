@@ -1,4 +1,5 @@
 import t from 'tap';
+import { setUpMarks } from '../../../runtime/config/machine/network-files.ts';
 import { readSettings, settingsFiles } from '../../../runtime/config/machine/read-settings.ts';
 import { parseRecipe } from '../recipe/parse.ts';
 import { planImage } from './plan.ts';
@@ -52,4 +53,16 @@ t.test("a machine's PIN is in no message, and only root can read it", async (t) 
     files.map(({ mode }) => mode),
     [0o600],
   );
+});
+
+t.test('the set-up page needs a password in machine.yaml, and a recipe can switch it off', async (t) => {
+  const isOff = (text: string) => JSON.stringify(planOf(text)).includes(setUpMarks.off);
+  t.strictSame([isOff(''), isOff('network: { setUpPage: false }')], [false, true]);
+  const hasPassword = (text: string) =>
+    settingsFiles(readSettings(text, '').settings).some(({ path }) => path === setUpMarks.password);
+  t.strictSame(
+    [hasPassword('hostname: a'), hasPassword('setUp: { password: k7mq-2xfd-9tbw }')],
+    [false, true],
+  );
+  t.throws(() => hasPassword('setUp: { password: tiny }'), /12 to 63(?!.*tiny)/);
 });
