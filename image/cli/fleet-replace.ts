@@ -37,7 +37,12 @@ export async function replaceCommand(input: Input, [name = '']: readonly string[
     openCopies: (copies) => openCopies(copies, input),
     writeDevices,
   });
-  const options = { directory: fleetDirectoryOf(input), force: input.flag('force'), warn };
+  const options = {
+    directory: fleetDirectoryOf(input),
+    force: input.flag('force'),
+    needsReports: true,
+    warn,
+  };
   const lines = await changeKeys({ ...options, select: (fleet) => [findSite(fleet, name)] }, change).catch(
     explainFailure,
   );

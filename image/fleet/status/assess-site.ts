@@ -54,7 +54,7 @@ function assessReading(reading: Reading, nowMilliseconds: number): SiteStatus {
   const { name, labels, published } = reading.site;
   const publishedRevision = published?.revision ?? null;
   const unknown = { name, labels, versions: [], ageSeconds: null, publishedRevision, report: null };
-  if (reading.kind !== 'read' && reading.kind !== 'unread' && reading.site.keys?.rotation?.replaces)
+  if (reading.kind !== 'read' && reading.kind !== 'unread' && reading.site.keys?.rotation?.isReplaced)
     return { ...unknown, state: 'silent', reasons: ['Its replacement has not reported yet.'] };
   if (reading.kind === 'missing')
     return {

@@ -7,6 +7,7 @@ import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { messageOf } from '../../../../runtime/base/message-of.ts';
+import { orNull } from '../../../../runtime/base/or-null.ts';
 import type { BucketLocation } from '../../../../runtime/components/bucket/bucket.ts';
 import { replaceFile } from '../../../../runtime/components/bucket/replace-file.ts';
 import { maxFileBytes, pathOf } from '../../../../runtime/components/fleet/format/layout.ts';
@@ -64,6 +65,8 @@ export interface ChangeOptions {
   readonly warn: (text: string) => void;
   /** Drop the configurations of a signer who is being withdrawn, instead of signing them again. */
   readonly discard?: boolean;
+  /** Fail unless the reports can be downloaded, because the change makes them unreadable for good. */
+  readonly needsReports?: boolean;
   /** Default: all sites. */
   readonly select?: (fleet: Fleet) => readonly SiteEntry[];
   /** The bucket to which the selected sites move. */
@@ -141,19 +144,20 @@ export function vouch(surveys: readonly Survey[]): void {
 }
 
 async function survey(access: FleetAccess, site: SiteEntry, options: ChangeOptions): Promise<Survey> {
-  const { force, discard, signs } = options;
+  const { force, discard, signs, needsReports } = options;
   const { bucket, reader, trust } = access;
-  const report = await bucket
-    .get(pathOf('report', site.name), maxFileBytes.report)
-    .then((found) => found && openReport(found, site, reader))
-    .catch(() => null);
-  const { file } = await downloadOrder(access, 'configuration', site).catch((error: unknown) => {
-    if (force) return { file: null };
+  const failUnlessForced = (error: unknown): null => {
+    if (force) return null;
     throw new BuildError(
       'publish',
       `${messageOf(error)} Nothing was changed. With --force, fleet.json is changed anyway.`,
     );
-  });
+  };
+  const found = await bucket
+    .get(pathOf('report', site.name), maxFileBytes.report)
+    .catch(needsReports ? failUnlessForced : () => null);
+  const report = found && orNull(() => openReport(found, site, reader));
+  const file = await downloadOrder(access, 'configuration', site).then((one) => one.file, failUnlessForced);
   // The configurations that would show it may have been deleted.
   if (signs && !force && (report?.keys?.serial ?? 0) > serialOf(trust))
     throw new BuildError(

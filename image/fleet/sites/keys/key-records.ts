@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { locationSchema } from '../../../../runtime/components/bucket/bucket.ts';
 import { readerSchema } from '../../../../runtime/components/fleet/format/keys.ts';
-import { reportedBackupSchema } from '../../../../runtime/components/fleet/format/report.ts';
+import { type Report, reportedBackupSchema } from '../../../../runtime/components/fleet/format/report.ts';
 import {
   publicKeySchema,
   signedDocumentSchema,
@@ -17,6 +17,15 @@ const replacedSchema = z.strictObject({
 });
 export type ReplacedSite = z.infer<typeof replacedSchema>;
 
+export function describeReplaced({ machines, backup, addons }: Report): ReplacedSite {
+  const system = machines.find((one) => one.system)?.system;
+  return {
+    machines: machines.map(({ name, isWitness = false }) => ({ name, isWitness })),
+    system: system ? `${system.name} ${system.version}` : undefined,
+    backup: backup ?? (addons.some(({ name }) => name === 'backup') ? { completeAt: null } : null),
+  };
+}
+
 export const siteKeysSchema = z.strictObject({
   /** The site's first signing key. */
   origin: publicKeySchema,
@@ -30,7 +39,8 @@ export const siteKeysSchema = z.strictObject({
     .strictObject({
       credential: z.string().optional(),
       isRevoked: z.boolean().optional(),
-      replaces: replacedSchema.optional(),
+      isReplaced: z.boolean().optional(),
+      lastReport: replacedSchema.optional(),
     })
     .optional(),
   /** The site's way to `nextBucket`. */

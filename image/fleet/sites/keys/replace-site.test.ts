@@ -7,12 +7,15 @@ import { sealAccess } from '../../../../runtime/cluster/backup/reported-backup.t
 import { repositorySchema } from '../../../../runtime/cluster/backup/repository.ts';
 import { provideOperatorKey } from '../../../../runtime/cluster/operator/operator-key.ts';
 import { servePuts } from '../../../../runtime/components/bucket/testing/put-server.ts';
+import type { UsableComponents } from '../../../../runtime/components/component.ts';
 import { readFirstStart } from '../../../../runtime/components/first-start.ts';
 import { pathOf } from '../../../../runtime/components/fleet/format/layout.ts';
 import { sealReport } from '../../../../runtime/components/fleet/format/report.ts';
-import type { SiteKey } from '../../../../runtime/components/fleet/format/site-key.ts';
+import { parseSiteKey, type SiteKey } from '../../../../runtime/components/fleet/format/site-key.ts';
+import { keyRef } from '../../../../runtime/components/fleet/own-objects.ts';
 import { healthyReport } from '../../../../runtime/components/fleet/testing/reports.ts';
 import { runSite } from '../../../../runtime/components/fleet/testing/run-site.ts';
+import { secretText } from '../../../../runtime/components/own-secret.ts';
 import { until } from '../../../../runtime/testing/until.ts';
 import { bucketKey } from '../../testing/seaweed.ts';
 import { openBucket, readFleet } from '../fleet-directory.ts';
@@ -26,7 +29,8 @@ const repository = repositorySchema.parse({ address: 's3:https://own.test/oslo',
 async function openDeadSite(t: Test, epoch: number | null) {
   const folder = mkdtempDisposableSync(`${tmpdir()}/desk-`);
   t.teardown(folder.remove);
-  const desk = await openDesk(folder.path, `s3:${(await servePuts(t)).address}`);
+  const server = await servePuts(t);
+  const desk = await openDesk(folder.path, `s3:${server.address}`);
   await desk.trivet('fleet add oslo');
   const [key, fleet] = [desk.keyIn('site-oslo/oslo'), await readFleet(desk.at('fleet'))];
   const operators = [provideOperatorKey(desk.at('keys')).publicKey];
@@ -35,7 +39,7 @@ async function openDeadSite(t: Test, epoch: number | null) {
   const report = healthyReport('oslo', { time, backup });
   const file = sealReport(report, key.signer, [...fleet.readers, key.reader.publicKey]);
   await openBucket(fleet, bucketKey).put(pathOf('report', 'oslo'), file);
-  return { ...desk, key, machines: report.machines };
+  return { ...desk, server, key, machines: report.machines };
 }
 
 async function switchOn(t: Test, key: SiteKey, newest = '0000000a') {
@@ -97,4 +101,34 @@ t.test('a blank machine with the old key waits, and learns its own repository fr
     /own\.test\/oslo.*old words/,
   );
   t.notMatch(JSON.stringify([await desk.untilReport('oslo', () => true), site.lines]), /own\.test|old words/);
+});
+
+t.test('an old machine that comes back stays out of the new folder for backups', async (t) => {
+  const desk = await openDeadSite(t, 0);
+  await desk.trivet('fleet replace oslo --out new');
+  const site = await switchOn(t, desk.key);
+  const fleet = site.machines.get('oslo-1') as unknown as UsableComponents['fleet'];
+  await site.eventually(
+    'it reads the handover',
+    async () => parseSiteKey(secretText(await site.client.find(keyRef), 'siteKey'))?.handover,
+  );
+  t.match(fleet.backups()!.address, /backups\/oslo\/0$/);
+});
+
+t.test('the last backup and the machines outlast a revocation and a failing bucket', async (t) => {
+  const desk = await openDeadSite(t, 0);
+  desk.server.refuse = (_method, path) => (path === pathOf('report', 'oslo') ? 503 : null);
+  t.match(await desk.trivet('fleet replace oslo --out failed'), /^1 .*Nothing was changed/s);
+  desk.server.refuse = () => null;
+  t.match(await desk.trivet('fleet revoke oslo --key-only --out revoked'), /^0 /);
+  t.notMatch(await desk.trivet('fleet status'), 'replacement');
+  t.match(await desk.trivet('fleet replace oslo --out new'), /^0 .*restore the backup 0000000a/s);
+  t.equal(readdirSync(desk.at('new/oslo/bundles')).length, desk.machines.length);
+
+  desk.server.files.set(`backups/oslo/${desk.keyIn('new/oslo').epoch}/config`, Buffer.from('restic'));
+  t.match(
+    await desk.trivet('fleet replace oslo --out later'),
+    /^0 .*No report names a backup/s,
+    'but that backup is outdated once the replacement has made its own',
+  );
 });

@@ -2,15 +2,17 @@
 
 import { timeOf } from '../../../../runtime/base/clock.ts';
 import { duration } from '../../../../runtime/components/dashboard/page/format.ts';
+import { repositoryFileOf } from '../../../../runtime/components/fleet/format/layout.ts';
 import { configurationSchema } from '../../../../runtime/components/fleet/format/orders.ts';
 import type { Report } from '../../../../runtime/components/fleet/format/report.ts';
 import { changeSiteKey, type SiteKey } from '../../../../runtime/components/fleet/format/site-key.ts';
 import { BuildError } from '../../../base/build-error.ts';
-import { readOrder } from '../order-files.ts';
+import type { SiteEntry } from '../fleet-directory.ts';
+import { type FleetAccess, readOrder } from '../order-files.ts';
 import type { Predecessor } from '../replacement-devices.ts';
 import type { Change } from './change-keys.ts';
-import { keysOf } from './fleet-trust.ts';
-import type { ReplacedSite } from './key-records.ts';
+import { handoverOf, keysOf } from './fleet-trust.ts';
+import { describeReplaced, type ReplacedSite } from './key-records.ts';
 import { handOver, type NewCredentials } from './rotate-sites.ts';
 import { writeRotationFiles } from './rotation-files.ts';
 
@@ -31,8 +33,7 @@ export function replaceSite({ data, cutsOff, credentials, openCopies, writeDevic
     const { site, report } = survey!;
     if (report && !cutsOff) requireSilence(report, access.bucket.now());
     const keys = keysOf(site);
-    // An earlier replacement may have been lost before it could report.
-    const old = report ? describeReplaced(report) : keys.rotation?.replaces;
+    const old = report ? describeReplaced(report) : await recallSite(access, site);
     const backup = old?.backup ?? null;
     const hasData = data !== 'empty' && (old === undefined || backup !== null);
     const isCarried = hasData && data === 'carry' && Boolean(backup?.completeAt && backup.access);
@@ -41,7 +42,7 @@ export function replaceSite({ data, cutsOff, credentials, openCopies, writeDevic
     const made = handOver(access, survey!, { hasSeed: true, credentials, isByHand: true, revokes: true });
     const key = changeSiteKey(made, hasData ? { awaits } : {});
     keys.former = [];
-    keys.rotation = { ...keys.rotation, isRevoked: true, replaces: old };
+    keys.rotation = { ...keys.rotation, isRevoked: true, isReplaced: true, lastReport: old };
     const write = (folder: string) =>
       writeDevices(folder, key, { site, published, machines: old?.machines ?? [] });
     const steps = await writeRotationFiles(credentials.out, [key], { isByHand: true, writeDevices: write });
@@ -66,13 +67,15 @@ function requireSilence({ site, time, intervalSeconds }: Report, now: number): v
     );
 }
 
-function describeReplaced({ machines, backup, addons }: Report): ReplacedSite {
-  const system = machines.find((one) => one.system)?.system;
-  return {
-    machines: machines.map(({ name, isWitness = false }) => ({ name, isWitness })),
-    system: system ? `${system.name} ${system.version}` : undefined,
-    backup: backup ?? (addons.some(({ name }) => name === 'backup') ? { completeAt: null } : null),
-  };
+/** Returns the facts from before an earlier revocation or replacement, without a backup that is outdated. */
+async function recallSite(
+  { fleet, bucket }: FleetAccess,
+  site: SiteEntry,
+): Promise<ReplacedSite | undefined> {
+  const old = site.keys?.rotation?.lastReport;
+  if (old === undefined) return undefined;
+  const newer = await bucket.get(repositoryFileOf(site.name, handoverOf(fleet, site)?.epoch), 4_096);
+  return newer === null ? old : { ...old, backup: { completeAt: null } };
 }
 
 function describeData(site: string, awaits: SiteKey['awaits'] | null, now: number): string {

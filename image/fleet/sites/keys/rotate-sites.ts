@@ -13,6 +13,7 @@ import { type Fleet, openNextBucket, type SiteEntry } from '../fleet-directory.t
 import { type FleetAccess, nextNumber } from '../order-files.ts';
 import { type Change, describeSites, type Survey } from './change-keys.ts';
 import { handoverOf, keysOf } from './fleet-trust.ts';
+import { describeReplaced } from './key-records.ts';
 import { explainMissedMove, rememberBuckets } from './missed-moves.ts';
 import { writeRotationFiles } from './rotation-files.ts';
 import { describePins, pinFirstMachines } from './settle-keys.ts';
@@ -63,7 +64,7 @@ export function rotateSites(rotation: Rotation): Change {
   };
 }
 
-/** Trusts no report, because the thief may have written it. @param stolen names of machines */
+/** Pins nothing from the report, because the thief may have written it. @param stolen names of machines */
 export function revokeSite(
   stolen: readonly string[],
   credentials: NewCredentials,
@@ -91,7 +92,12 @@ export function revokeSite(
       revokes: true,
     });
     keys.former = [];
-    keys.rotation = { ...keys.rotation, isRevoked: true };
+    // The report cannot be verified from now on, but a replacement needs its facts.
+    keys.rotation = {
+      ...keys.rotation,
+      isRevoked: true,
+      ...(report && { lastReport: describeReplaced(report) }),
+    };
     return [
       `The key of ${site.name} is revoked. Change the Secrets that you have published for it.`,
       needsVisit

@@ -13,7 +13,7 @@ import { contentOf } from '../../bucket/bucket.ts';
 import { Pace } from '../../bucket/pace.ts';
 import type { ComponentContext } from '../../component.ts';
 import { holdRef, readFirstStart, startRef } from '../../first-start.ts';
-import { backupFolderOf } from '../format/layout.ts';
+import { repositoryFileOf } from '../format/layout.ts';
 import type { Reporter } from '../reports/reporter.ts';
 import type { SiteAccess, SiteIdentity } from '../site-identity.ts';
 import { type Hold, holdRecord, planFirstStart } from './hold.ts';
@@ -160,7 +160,7 @@ export class FirstStart {
 /** The report may have been deleted, or be from before the first backup. */
 async function hasRepository({ key, bucket }: SiteAccess): Promise<boolean> {
   if (!bucket.isS3) return false;
-  const path = `${backupFolderOf(key.name)}${key.epoch ?? 0}/config`;
+  const path = repositoryFileOf(key.name, key.epoch);
   const answer = await bucket.send({ method: 'GET', path, maxBytes: 4_096 });
   return answer.status !== 403 && answer.status !== 404 && contentOf(answer).length > 0;
 }

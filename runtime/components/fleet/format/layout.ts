@@ -24,3 +24,8 @@ export function backupFolderOf(site: string): string {
 export function pathOf(kind: FileKind, site: string): string {
   return `${folders[kind]}/${site}.${kind}`;
 }
+
+/** This file exists once the site has begun its backups of that epoch. */
+export function repositoryFileOf(site: string, epoch = 0): string {
+  return `${backupFolderOf(site)}${epoch}/config`;
+}

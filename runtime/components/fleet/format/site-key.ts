@@ -33,7 +33,7 @@ const fieldsSchema = z.object({
   seedNumber: z.int().default(0),
   credentialNumber: z.int().default(0),
   accessNumber: z.int().default(0),
-  /** The highest `epoch` of a handover. */
+  /** The highest `epoch` of a handover whose seed the site has. */
   epoch: z.int().optional(),
   /** Whether the site had backups in its settings when the key was made. It then never starts unasked. */
   hasBackups: z.boolean().optional(),

@@ -40,7 +40,9 @@ export function withNewSeed(key: SiteKey, machine: ReaderKey): SiteKey {
   const sealed = key.handover?.seed;
   if (sealed === undefined || sealed.number <= key.seedNumber) return key;
   const seed = openSecret(sealed, key.name, machine);
-  return seed === null ? key : changeSiteKey(key, { seed, formerSeed: key.seed, seedNumber: sealed.number });
+  if (seed === null) return key;
+  const renewed = changeSiteKey(key, { seed, formerSeed: key.seed, seedNumber: sealed.number });
+  return withEpoch(renewed, key.handover?.epoch);
 }
 
 /** Returns `key` unless its handover has a newer bucket or credential for this machine. */
@@ -72,9 +74,11 @@ function withTrust(key: SiteKey, trust: Trust): SiteKey {
 
 function withHandover(key: SiteKey, handover: Handover | null): SiteKey {
   const isNewer = handover?.origin === key.origin && handover.number > (key.handover?.number ?? 0);
-  return isNewer ? withEpoch(changeSiteKey(key, { handover }), handover.epoch) : key;
+  const latest = isNewer ? changeSiteKey(key, { handover }) : key;
+  return withEpoch(latest, latest.handover?.epoch);
 }
 
+/** A revoked machine must not begin the new folder of backups with its own password. */
 function withEpoch(key: SiteKey, epoch = 0): SiteKey {
-  return epoch > (key.epoch ?? 0) ? changeSiteKey(key, { epoch }) : key;
+  return epoch > (key.epoch ?? 0) && epoch <= key.seedNumber ? changeSiteKey(key, { epoch }) : key;
 }
