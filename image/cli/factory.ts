@@ -88,7 +88,6 @@ async function makeSites(recipeFile: string, file: string, directory: string, in
   const { sites, ignored } = readSites(
     await readInput(file, { what: 'The table of sites', code: 'factory', from: '.' }),
     file,
-    true,
   );
   if (sites.reduce((sum, { machines }) => sum + (machines ?? count), 0) > maxDevices)
     throw new BuildError(

@@ -135,6 +135,7 @@ async function importTable(directory: string, input: Input, [file = '']: Words):
   const table = readSites(
     await readInput(file, { what: 'The table of sites', code: 'factory', from: '.' }),
     file,
+    false,
   );
   if (table.ignored.length > 0) warn(`These columns are not read: ${printable(table.ignored.join(', '))}`);
   using locked = await lockFleet(directory);

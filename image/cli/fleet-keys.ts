@@ -160,7 +160,7 @@ function selectSites(fleet: Fleet, input: Input, names: Words): SiteEntry[] {
 
 export async function readCredentials(input: Input, out = `rotation-${Date.now()}`): Promise<NewCredentials> {
   const table = await readOption(input, 'credentials');
-  const rows = table === null ? null : readSites(table, input.text('credentials') ?? '').sites;
+  const rows = table === null ? null : readSites(table, input.text('credentials') ?? '', false).sites;
   return {
     given: rows && new Map(rows.map(({ name, credential }) => [name, credential])),
     out: input.text('out') ?? out,

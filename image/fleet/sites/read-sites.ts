@@ -52,7 +52,7 @@ type SiteTexts = Readonly<Record<Exclude<Column, 'labels' | 'witness'>, string>>
 const maxSites = 10_000;
 
 /** @param readsNetwork otherwise, the columns about the network count as ignored. @throws BuildError */
-export function readSites(text: string, file: string, readsNetwork = false): SiteTable {
+export function readSites(text: string, file: string, readsNetwork = true): SiteTable {
   const at = (line: number) => (why: string) => new BuildError('factory', `${file}, line ${line}: ${why}.`);
   const { rows, unclosedQuote } = parseCsv(text);
   if (unclosedQuote !== null) throw at(unclosedQuote)('a quotation mark (") is not closed');

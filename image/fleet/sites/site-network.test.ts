@@ -19,7 +19,7 @@ t.test('a batch of sites gives each machine its network, and a label with its se
   const make = async (table: string, out: string, hasSetUpPage = true) => {
     const options = { fleet: at('fleet'), directory: at(out), count: 1, cluster: {}, key, hasSetUpPage };
     const run = { now: new Date(), signal: new AbortController().signal, onProgress: () => {} };
-    await writeSiteBatches(readSites(table, 'sites.csv', true).sites, { ...options, ...run });
+    await writeSiteBatches(readSites(table, 'sites.csv').sites, { ...options, ...run });
   };
   const table = `site,machines,address,gateway,wifi,wifi password,value address
 bern,2,192.0.2.11/24 192.0.2.12/24,192.0.2.1,shop," =pass word",Main Street`;
@@ -73,7 +73,7 @@ bern,2,192.0.2.11/24 192.0.2.12/24,192.0.2.1,shop," =pass word",Main Street`;
   await make('site\nbonn', 'b2', false);
   t.strictSame(readdirSync(at(`b2/bonn/bundles/${readdirSync(at('b2/bonn/bundles'))[0]}`)), ['trivet.yaml']);
   t.strictSame(
-    readSites(table, '').ignored,
+    readSites(table, '', false).ignored,
     ['address', 'gateway', 'wifi', 'wifi password'],
     'as by fleet import',
   );
