@@ -26,6 +26,9 @@ t.test('a window follows the time zone, including daylight saving time', async (
   t.equal(isOpen(['02:00-03:00'], '2026-12-26T01:30:00Z', 'Europe/Berlin'), true);
   t.equal(isOpen(['02:00-03:00'], '2027-07-01T00:30:00Z', 'Europe/Berlin'), true);
   t.equal(isOpen(['02:00-03:00'], '2027-07-01T01:30:00Z', 'Europe/Berlin'), false);
+  // In that night, the clocks jump from 02:00 to 03:00.
+  t.equal(isOpen(['sun 02:00-05:00'], '2027-03-28T01:00:00Z', 'Europe/Berlin'), true, 'at 03:00');
+  t.equal(isOpen(['22:00-06:00'], '2027-03-28T04:00:00Z', 'Europe/Berlin'), false, 'at 06:00');
 });
 
 t.test('no windows means any time is allowed, and an unset clock closes all windows', async (t) => {

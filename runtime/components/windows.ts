@@ -2,7 +2,7 @@
  * Windows: the times at which machines may restart for an update and releases may begin, such as
  * `sat,sun 02:00-05:00`. A window that names no days is open every day. Pure.
  */
-import { readSchedule } from '../kubernetes/controllers/cron-jobs/schedule.ts';
+import { offsetsIn, readSchedule } from '../kubernetes/controllers/cron-jobs/schedule.ts';
 
 const minuteMilliseconds = 60_000;
 const dayMinutes = 24 * 60;
@@ -36,6 +36,8 @@ function isOpen(text: string, timeZone: string, nowMilliseconds: number): boolea
   const to = Number(toHour) * 60 + Number(toMinute);
   // A window such as 22:00-04:00 ends on the next day.
   const minutes = (to - from + dayMinutes) % dayMinutes || dayMinutes;
-  const schedule = readSchedule(`${Number(fromMinute)} ${Number(fromHour)} * * ${days}`, timeZone);
-  return schedule.lastIn(nowMilliseconds - minutes * minuteMilliseconds, nowMilliseconds) !== null;
+  const schedule = readSchedule(`${Number(fromMinute)} ${Number(fromHour)} * * ${days}`, 'UTC');
+  // Both ends are local times. A schedule in the zone would skip a start that daylight saving time leaves out.
+  const local = nowMilliseconds + offsetsIn(timeZone)(nowMilliseconds);
+  return schedule.lastIn(local - minutes * minuteMilliseconds, local) !== null;
 }

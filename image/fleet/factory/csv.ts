@@ -22,6 +22,9 @@ export interface Csv {
 /** The content of a cell whose formula has failed, in English and German. */
 export const failedFormula = /^#(N\/A|NV|REF!|BEZUG!|NAME\?|VALUE!|WERT!|DIV\/0!|NUM!|ZAHL!|NULL!)$/i;
 
+/** A long number of which a spreadsheet has kept only the first digits. */
+export const shortenedNumber = /^[+-]?\d+([.,]\d+)?E[+-]\d+$/i;
+
 const separators = ['\t', ';', ','] as const;
 /** Numbers such as `1,23457E+11` and `123456789012,00`, in which the comma is the decimal separator. */
 const decimals = /\d,\d+E[+-]\d+|\d{5},0+(?!\d)/gi;

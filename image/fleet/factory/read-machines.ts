@@ -12,7 +12,7 @@ import {
   type MachineValues,
   type ValueFault,
 } from '../../media/flash/machine-values.ts';
-import { type CsvRow, parseCsv } from './csv.ts';
+import { type CsvRow, failedFormula, parseCsv, shortenedNumber } from './csv.ts';
 import { isSerialHeading, readSerials, rowsBeforeHeading } from './read-serials.ts';
 
 export interface ListedMachine {
@@ -119,10 +119,20 @@ function valuesIn(columns: readonly Column[], cells: readonly string[]): Machine
 }
 
 function checkValues(values: MachineValues, line: number, refuse: Refuse): void {
-  const fault = findValueFault(values);
+  const fault = findCellFault(values);
   if (fault !== null) throw refuse(line, describeFault(fault));
   const { error } = dnsLabelSchema.optional().safeParse(values.name);
   if (error !== undefined) throw refuse(line, `name: ${error.issues[0]?.message}`);
+}
+
+/** Many routers have a password of 20 digits. With a shortened one, the device would ship without a network. */
+export function findCellFault(values: MachineValues): ValueFault | null {
+  const name = (['wifi', 'wifiPassword'] as const).find((one) =>
+    [shortenedNumber, failedFormula].some((pattern) => pattern.test(values[one] ?? '')),
+  );
+  const message =
+    'was changed by a spreadsheet: format the column as text, enter it again, and save once more';
+  return name === undefined ? findValueFault(values) : { name, message };
 }
 
 export function describeFault({ name, message }: ValueFault): string {

@@ -5,7 +5,7 @@
  */
 import { cleanSerial } from '../../../runtime/cluster/vouchers/format/clean-serial.ts';
 import { BuildError } from '../../base/build-error.ts';
-import { type CsvRow, failedFormula, parseCsv } from './csv.ts';
+import { type CsvRow, failedFormula, parseCsv, shortenedNumber } from './csv.ts';
 
 interface Cell {
   readonly line: number;
@@ -103,8 +103,7 @@ const asText = 'format the column as text, enter the serial numbers again, and s
 /** The reason why the text cannot be a serial number, or null if it can. */
 function whyNot(text: string): string | null {
   const value = JSON.stringify(text);
-  if (/^[+-]?\d+([.,]\d+)?E[+-]\d+$/i.test(text))
-    return `${value} is what a spreadsheet shows for a long number: ${asText}`;
+  if (shortenedNumber.test(text)) return `${value} is what a spreadsheet shows for a long number: ${asText}`;
   if (/^\d{5,}[.,]0+$/.test(text))
     return `${value} is a number that a spreadsheet has reformatted: ${asText}`;
   if (failedFormula.test(text)) return `${value} is a spreadsheet error: put the serial number there`;

@@ -1,7 +1,7 @@
 /** Reads the columns of a table of sites that describe a site's network, for each of its machines. Pure. */
-import { findValueFault, type MachineValues } from '../../media/flash/machine-values.ts';
+import type { MachineValues } from '../../media/flash/machine-values.ts';
 import type { CsvRow } from '../factory/csv.ts';
-import { describeFault, valueNameOf } from '../factory/read-machines.ts';
+import { describeFault, findCellFault, valueNameOf } from '../factory/read-machines.ts';
 
 /** Returns null for other columns. A site's `name` and `witness` are not those of a machine. */
 export function networkColumnOf(heading: string): keyof MachineValues | null {
@@ -22,7 +22,7 @@ export function readNetworkCells(
       return column && text ? [[column, text]] : [];
     }),
   );
-  const fault = findValueFault(values);
+  const fault = findCellFault(values);
   if (fault !== null) throw refuse(describeFault(fault));
   return values;
 }

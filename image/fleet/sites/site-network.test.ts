@@ -70,6 +70,11 @@ bern,2,192.0.2.11/24 192.0.2.12/24,192.0.2.1,shop," =pass word",Main Street`;
     make('site,wifi,wifi password\nbonn,shop,tiny', 'b2'),
     /line 2: wifi password: must be 8 to(?!.*tiny)/,
   );
+  for (const cell of ['1,23457E+19', '#NAME?'])
+    await t.rejects(
+      make(`site;wifi;wifi password\nbonn;shop;${cell}`, 'b2'),
+      /line 2: wifi password: was changed by a spreadsheet/,
+    );
   await make('site\nbonn', 'b2', false);
   t.strictSame(readdirSync(at(`b2/bonn/bundles/${readdirSync(at('b2/bonn/bundles'))[0]}`)), ['trivet.yaml']);
   t.strictSame(
