@@ -47,7 +47,10 @@ export function podsOfNode(informers: Informers, nodeName: string): Informer<Pod
 export function runPods(options: RunPodsOptions) {
   const { directories, clock, log, csi } = options;
   makeLogDirectory(directories.logs, log);
-  const onChange = (uid: string): void => queue.add(uid);
+  const onChange = (uid: string): void => {
+    parts.podEngine.listings.forget(uid);
+    queue.add(uid);
+  };
   const parts = openPodParts(options, onChange);
   const { meters, podEngine } = parts;
   const stuck = new StuckPods(parts.tell, clock.now);
@@ -92,6 +95,7 @@ function openPodQueue(options: RunPodsOptions, parts: PodParts, stuck: StuckPods
     signal,
     work: (uid) => meters.sync(work(uid)).then(() => stuck.forget(uid)),
     onFailure: (uid, error, retryInMs) => {
+      parts.podEngine.listings.forget(uid);
       const isUsual = isOutage(error) || (error instanceof CriError && error.code === 'unavailable');
       const fields = { uid, retryInMs: Math.round(retryInMs), error: messageOf(error) };
       if (isUsual) log.debug(fields, 'a pod waits for the API or the container engine');

@@ -43,6 +43,7 @@ export async function syncPod({ parts, queue, pace, planned }: SyncContext, uid:
     if (planned.isHolding && actions.some(({ kind }) => kind === 'startSandbox' || kind === 'startContainer'))
       return;
     if (againInMilliseconds !== null) queue.addAfter(uid, againInMilliseconds);
+    if (actions.length > 0) parts.podEngine.listings.forget(uid);
     if (!(await actOnPlan(parts, seen, actions))) return queue.add(uid);
     // Stop if only `endContainer` and `removeObject` were left. Containers end in the background, and then
     // `onChange` puts the pod into the queue again. After `removeObject` has deleted the pod in the API,

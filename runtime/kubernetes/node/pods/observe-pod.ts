@@ -29,7 +29,7 @@ const readLogBytes = 16 * 1024;
 /** Returns null if the pod exists neither in the API nor in the container engine. */
 export async function observePod(parts: PodParts, uid: string): Promise<ObservedPod | null> {
   const { findPod, podEngine, directories, probes, startHooks, problems } = parts;
-  const found = await podEngine.observe(uid);
+  const found = await podEngine.recall(uid);
   const inApi = findPod(uid);
   const sizing = inApi === null ? undefined : parts.sizes.observe(inApi);
   const pod = inApi === null ? found.lostPod : parts.sizes.sized(inApi);

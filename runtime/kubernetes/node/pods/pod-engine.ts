@@ -17,6 +17,7 @@ import {
   shortRunsAnnotation,
   wantedImageAnnotation,
 } from './labels.ts';
+import { type Listing, PodListings } from './pod-listings.ts';
 import { groupAnnotation } from './shim-groups.ts';
 
 export interface EngineParts {
@@ -52,38 +53,61 @@ export function openPodEngine(client: CriClient, now: () => number) {
   >();
   const failedStarts = new Set<string>();
   const earlierStartsEnd = now() + lingerSeconds * 1000;
-  const statusOf = async (id: string): Promise<ObservedContainer | null> => {
+  const listings = new PodListings(client, now);
+  /** The status of a running container or a ready sandbox stays the same for as long as it is listed so. */
+  const running = new Map<string, CriMessage<'ContainerStatus'>>();
+  const ready = new Map<string, ObservedSandbox>();
+  const readSandbox = async ({
+    id,
+    state,
+  }: Listing['items'][number]): Promise<readonly ObservedSandbox[]> => {
+    const known = ready.get(id);
+    if (known !== undefined && state === cri.sandboxState.ready) return [known];
+    const found = await sandboxOf(client, id);
+    if (found[0]?.isReady) ready.set(id, found[0]);
+    else ready.delete(id);
+    return found;
+  };
+  const statusOf = async ({
+    id,
+    state,
+  }: Listing['containers'][number]): Promise<ObservedContainer | null> => {
     const known = ended.get(id);
     const hasFailed = failedStarts.has(id);
     if (known !== undefined) return containerOf(known.status, now() - known.seenMilliseconds, hasFailed);
+    const kept = running.get(id);
+    if (kept !== undefined && state === cri.containerState.running) return containerOf(kept, 0, hasFailed);
+    running.delete(id);
     const { status } = await client.containerStatus({ containerId: id }).catch(ifMissing({ status: null }));
     if (status === null) return null;
     if (status.state === cri.containerState.created && now() < earlierStartsEnd)
       return { ...containerOf(status, 0, hasFailed), mayStartWithinMilliseconds: earlierStartsEnd - now() };
+    if (status.state === cri.containerState.running) running.set(id, status);
     if (status.state === cri.containerState.exited) ended.set(id, { status, seenMilliseconds: now() });
     return containerOf(status, 0, hasFailed);
   };
+  const describe = async ({ items, containers }: Listing): Promise<EngineParts> => {
+    const states = await Promise.all(
+      containers.map(async (listed) => {
+        const state = await statusOf(listed);
+        return state === null ? [] : [{ ...state, sandboxId: listed.podSandboxId }];
+      }),
+    );
+    const sandboxes = await Promise.all(items.map(readSandbox));
+    const [first] = items;
+    return {
+      sandboxes: sandboxes.flat(),
+      containers: states.flat(),
+      lostPod: first === undefined ? null : lostPod(first.labels, first.annotations),
+    };
+  };
   return {
+    listings,
     /** Notes that containerd has answered a start with an error. Such a start never counts as abandoned. */
     noteFailedStart: (id: string) => void failedStarts.add(id),
-    observe: async (uid: string): Promise<EngineParts> => {
-      const labelSelector = { [podUidLabel]: uid };
-      const { items } = await client.listPodSandbox({ filter: { labelSelector } });
-      const { containers } = await client.listContainers({ filter: { labelSelector } });
-      const states = await Promise.all(
-        containers.map(async ({ id, podSandboxId }) => {
-          const state = await statusOf(id);
-          return state === null ? [] : [{ ...state, sandboxId: podSandboxId }];
-        }),
-      );
-      const sandboxes = await Promise.all(items.map(({ id }) => sandboxOf(client, id)));
-      const [first] = items;
-      return {
-        sandboxes: sandboxes.flat(),
-        containers: states.flat(),
-        lostPod: first === undefined ? null : lostPod(first.labels, first.annotations),
-      };
-    },
+    observe: async (uid: string) => describe(await listings.read(uid)),
+    /** Like `observe`, but see `PodListings.recall`. */
+    recall: async (uid: string) => describe(await listings.recall(uid)),
     /**
      * Returns the UIDs of all pods that have sandboxes or containers in the engine. Each UID maps to a string
      * that changes whenever the state of the pod changes.
@@ -93,8 +117,10 @@ export function openPodEngine(client: CriClient, now: () => number) {
       // A start that fails during the call may be missing from the list.
       const failedBefore = [...failedStarts];
       const { containers } = await client.listContainers({});
-      for (const id of failedBefore) if (!containers.some((one) => one.id === id)) failedStarts.delete(id);
-      for (const id of ended.keys()) if (!containers.some((one) => one.id === id)) ended.delete(id);
+      const ids = new Set([...items, ...containers].map(({ id }) => id));
+      for (const id of failedBefore) if (!ids.has(id)) failedStarts.delete(id);
+      for (const kept of [ended, running, ready])
+        for (const id of kept.keys()) if (!ids.has(id)) kept.delete(id);
       const states = new Map<string, string>();
       for (const { id, state, labels } of [...items, ...containers]) {
         const uid = labels[podUidLabel];
@@ -206,7 +232,7 @@ export async function followEngine(options: FollowEngineOptions): Promise<void> 
       if (uid === undefined) continue;
       // The next comparison must know this pod, because a repair may take it out of the engine.
       before.set(uid, '');
-      onChange(uid);
+      if (!podEngine.listings.knows(uid, news.event)) onChange(uid);
     }
   }
 }
