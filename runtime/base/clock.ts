@@ -1,5 +1,6 @@
 /** The clock of the controllers. Tests replace it with a clock that they advance themselves. */
 
+import { afterSeconds, secondMilliseconds } from './every-second.ts';
 import { clearTimeout, dateNow, monotonicNow, setTimeout } from './host/time.ts';
 import { recentResults } from './recent-results.ts';
 
@@ -7,8 +8,11 @@ import { recentResults } from './recent-results.ts';
 export interface MonotonicClock {
   /** Monotonic milliseconds. */
   readonly now: () => number;
-  /** Calls `run` one time, after this delay. The returned function cancels the call. */
-  readonly after: (milliseconds: number, run: () => void) => () => void;
+  /**
+   * Calls `run` one time, after this delay. The returned function cancels the call.
+   * @param isPoll lets the call come up to a second early, so that it can share a timer (`every-second.ts`)
+   */
+  readonly after: (milliseconds: number, run: () => void, isPoll?: boolean) => () => void;
 }
 
 export interface Clock extends MonotonicClock {
@@ -19,10 +23,16 @@ export interface Clock extends MonotonicClock {
 /** The timers of Node.js fire at once if the delay is longer than this, so `after` chains several. */
 const maxDelayMilliseconds = 2 ** 31 - 1;
 
+/** Rarer polls keep their own timers, so that they do not wake the thread in between. */
+const maxSharedSeconds = 5;
+
 export const realClock: Clock = {
   now: () => monotonicNow(),
   wallNow: () => dateNow(),
-  after: (milliseconds, run) => {
+  after: (milliseconds, run, isPoll = false) => {
+    const seconds = milliseconds / secondMilliseconds;
+    if (isPoll && Number.isInteger(seconds) && seconds > 0 && seconds <= maxSharedSeconds)
+      return afterSeconds(seconds, run);
     let timer: NodeJS.Timeout;
     const wait = (left: number): void => {
       timer =
@@ -35,8 +45,13 @@ export const realClock: Clock = {
   },
 };
 
-/** Resolves after this time, or when `signal` aborts. */
-export function pause(clock: MonotonicClock, milliseconds: number, signal: AbortSignal): Promise<void> {
+/** Resolves after this time, or when `signal` aborts. `after` explains `isPoll`. */
+export function pause(
+  clock: MonotonicClock,
+  milliseconds: number,
+  signal: AbortSignal,
+  { isPoll = false } = {},
+): Promise<void> {
   return new Promise((resolve) => {
     if (signal.aborted) return resolve();
     const end = (): void => {
@@ -44,7 +59,7 @@ export function pause(clock: MonotonicClock, milliseconds: number, signal: Abort
       signal.removeEventListener('abort', end);
       resolve();
     };
-    const callOff = clock.after(milliseconds, end);
+    const callOff = clock.after(milliseconds, end, isPoll);
     signal.addEventListener('abort', end, { once: true });
   });
 }

@@ -18,7 +18,10 @@ export type Loop = {
   readonly clock: MonotonicClock;
   readonly signal: AbortSignal;
   readonly watches?: readonly Input[];
-  /** The pause after a round that names none, for what no input announces. It also limits a retry's pause. */
+  /**
+   * The pause after a round that names none, for what no input announces. It can end up to a second early, so
+   * that all polls wake the thread together. It also limits a retry's pause.
+   */
   readonly everyMilliseconds?: number | (() => number);
   /** Changes do not shorten a pause below this. Default: a moment, in which related changes arrive. */
   readonly minPauseMilliseconds?: number;
@@ -37,6 +40,8 @@ interface FailureReport {
 type Round = () => number | void | Promise<number | void>;
 
 const gatherMilliseconds = 10;
+/** A slower round gets its whole pause, so that polls do not add to an overload. */
+const quickMilliseconds = 100;
 const retryPauses = { first: 1_000, max: 300_000 };
 /** Usual failures cause a warning after this time. It is longer than the restart of another machine. */
 const lastingMilliseconds = 300_000;
@@ -50,10 +55,10 @@ export async function repeat(loop: Loop, round: Round): Promise<void> {
   const usual = () => (typeof every === 'number' ? every : every());
   let woken = new AbortController();
   const wake = () => woken.abort();
-  const wait = async (milliseconds: number): Promise<void> => {
+  const wait = async (milliseconds: number, isPoll = false): Promise<void> => {
     const began = clock.now();
-    if (watches.length === 0) return await pause(clock, milliseconds, signal);
-    await pause(clock, milliseconds, woken.signal);
+    if (watches.length === 0) return await pause(clock, milliseconds, signal, { isPoll });
+    await pause(clock, milliseconds, woken.signal, { isPoll });
     const left = Math.min(minPauseMilliseconds, milliseconds) - (clock.now() - began);
     if (woken.signal.aborted) await pause(clock, Math.max(gatherMilliseconds, left), signal);
   };
@@ -66,8 +71,12 @@ export async function repeat(loop: Loop, round: Round): Promise<void> {
   for (let retryAfter: ReturnType<typeof beginFailures> | null = null; !signal.aborted;) {
     if (woken.signal.aborted) woken = new AbortController();
     let milliseconds: number;
+    let isPoll = false;
     try {
-      milliseconds = (await round()) ?? usual();
+      const began = clock.now();
+      const named = await round();
+      milliseconds = named ?? usual();
+      isPoll = typeof named !== 'number' && clock.now() - began < quickMilliseconds;
       retryAfter = null;
     } catch (error) {
       if (loop.failure === undefined) throw error;
@@ -75,7 +84,7 @@ export async function repeat(loop: Loop, round: Round): Promise<void> {
       retryAfter ??= beginFailures(clock, loop);
       milliseconds = Math.min(retryAfter(error), usual());
     }
-    await wait(milliseconds);
+    await wait(milliseconds, isPoll);
   }
 }
 

@@ -5,7 +5,8 @@
 
 import type { Empty, ValidParams } from '../admin/methods.ts';
 import type { ApiKeysAnswer, AuthorityAnswer, ClusterStatus } from '../admin/protocol.ts';
-import { clearInterval, dateNow, monotonicNow, setInterval } from '../base/host/time.ts';
+import { everySecond } from '../base/every-second.ts';
+import { clearTimeout, dateNow, monotonicNow, setTimeout } from '../base/host/time.ts';
 import { statusForPreviousVersion } from '../base/previous-version.ts';
 import type { Problem } from '../base/problems/problem.ts';
 import { problemOf } from '../base/problems/problem.ts';
@@ -60,14 +61,10 @@ import { TeamDuty } from './team/team-duty.ts';
 import { adoptKeys, foundingRecords } from './vouchers/handler.ts';
 import type { OwnCharter } from './vouchers/proof.ts';
 
-/** The time between two rounds. It is short, so that a lost voter is replaced soon. */
+/** The time between two rounds after a change. It is short, so that a lost voter is replaced soon. */
 const everyMilliseconds = 250;
-/**
- * When the roles and the cluster's own keys have not changed for this long, three of four rounds are left
- * out, to save power.
- */
+/** When the roles and the cluster's own keys have not changed for this long, one round a second is enough. */
 const restMilliseconds = 10_000;
-const roundsAtRest = 4;
 
 export interface LeaderDutiesOptions {
   /** The founder's CA, until `authorityStored` is called. Otherwise null. */
@@ -102,10 +99,12 @@ export class LeaderDuties {
    * if this leader's disk does not answer. Even then, this leader must be able to hand over its leadership.
    */
   readonly #roles: DutyRound;
-  readonly #timer: NodeJS.Timeout;
+  readonly #closed = new AbortController();
+  readonly #stopSeconds: () => void;
+  /** Undefined during a rest. */
+  #nextRound: NodeJS.Timeout | undefined;
   #authority: CertificateAuthority | null;
   #busy = false;
-  #rounds = 0;
   /** The values whose change ends a rest, and when they were first seen here. */
   #newest = { values: [] as readonly unknown[], seenMilliseconds: 0 };
 
@@ -138,11 +137,17 @@ export class LeaderDuties {
       [{ name: 'assign the roles', run: () => this.#roleKeeper.keep() }],
       context.log,
     );
-    this.#timer = setInterval(() => void this.#round(), everyMilliseconds);
+    this.#stopSeconds = everySecond(() => {
+      if (this.#nextRound === undefined) void this.#round();
+    });
+    replica.changes.listen(() => this.#endRestIfChanged(), this.#closed.signal);
+    this.#endRestIfChanged();
   }
 
   close(): void {
-    clearInterval(this.#timer);
+    this.#closed.abort();
+    this.#stopSeconds();
+    clearTimeout(this.#nextRound);
     this.#duties.close();
     this.#roles.close();
   }
@@ -267,7 +272,6 @@ export class LeaderDuties {
   async #round(): Promise<void> {
     const { replica, removed } = this.#context;
     const status = replica.status();
-    if (this.#rests(status)) return;
     removed.learn(readRemoved(replica.machine.view).map(({ id }) => id));
     const leading = status.role === 'leader';
     if (leading) hearOwnSettings(this.#context);
@@ -292,15 +296,20 @@ export class LeaderDuties {
     this.#busy = false;
   }
 
-  /** Whether this round can be left out. Users' writes do not end a rest: no duty waits for them. */
-  #rests({ term, role, configuration }: RaftStatus): boolean {
-    this.#rounds += 1;
-    const now = monotonicNow();
-    const values = [term, role, configuration, this.#context.replica.machine.view.ownKeys.changes];
-    if (values.some((value, index) => value !== this.#newest.values[index]))
-      this.#newest = { values, seenMilliseconds: now };
-    const isQuiet = now - this.#newest.seenMilliseconds > restMilliseconds;
-    return isQuiet && this.#rounds % roundsAtRest !== 0;
+  /** Users' writes do not end a rest: no duty waits for them. */
+  #endRestIfChanged(): void {
+    const { replica } = this.#context;
+    const { term, role, configuration } = replica.status();
+    const values = [term, role, configuration, replica.machine.view.ownKeys.changes];
+    if (values.every((value, index) => value === this.#newest.values[index])) return;
+    this.#newest = { values, seenMilliseconds: monotonicNow() };
+    this.#nextRound ??= setTimeout(() => this.#hurry(), everyMilliseconds / 2);
+  }
+
+  #hurry(): void {
+    const isQuiet = monotonicNow() - this.#newest.seenMilliseconds > restMilliseconds;
+    this.#nextRound = isQuiet ? undefined : setTimeout(() => this.#hurry(), everyMilliseconds);
+    void this.#round();
   }
 
   /** The duties, in the order in which they run. */

@@ -51,11 +51,23 @@ export class AdaptiveTiming {
     return this.#electionTicks;
   }
 
-  /** Counts a tick. Once a second this also recalculates the election timeout. */
-  ticked(): void {
+  /** Forgets the time of the last tick. Call it when the timer of the ticks is replaced. */
+  restart(): void {
+    this.#lastTick = this.#options.clock.now();
+  }
+
+  /**
+   * Counts a tick. Once a second this also recalculates the election timeout.
+   * @param leftOut the number of ticks that were left out on purpose before this one
+   */
+  ticked(leftOut = 0): void {
     const now = this.#options.clock.now();
-    keep(this.#lateMilliseconds, Math.max(0, now - this.#lastTick - this.tickMilliseconds));
+    const plannedMilliseconds = (leftOut + 1) * this.tickMilliseconds;
+    // These count as punctual, so that a late tick is forgotten after the usual time.
+    for (let count = 0; count < leftOut; count += 1) keep(this.#lateMilliseconds, 0);
+    keep(this.#lateMilliseconds, Math.max(0, now - this.#lastTick - plannedMilliseconds));
     this.#lastTick = now;
+    this.#ticksUntilDecision -= leftOut;
     if (this.#ticksUntilDecision-- > 0) return;
     this.#ticksUntilDecision = Math.ceil(decisionMilliseconds / this.tickMilliseconds);
     this.#electionTicks = decideElectionTicks({

@@ -4,6 +4,7 @@
  */
 
 import { realClock as baseClock, type MonotonicClock } from '../base/clock.ts';
+import { everySecond, secondMilliseconds } from '../base/every-second.ts';
 import { randomBytes } from '../base/host/random.ts';
 import { clearInterval, setInterval } from '../base/host/time.ts';
 
@@ -11,6 +12,7 @@ import { clearInterval, setInterval } from '../base/host/time.ts';
 export type Cancel = () => void;
 
 export interface StoreClock extends MonotonicClock {
+  /** The first call may come early. */
   every(milliseconds: number, callback: () => void): Cancel;
 }
 
@@ -24,6 +26,7 @@ export const realClock: StoreClock = {
   now: baseClock.now,
   after: baseClock.after,
   every(milliseconds, callback) {
+    if (milliseconds === secondMilliseconds) return everySecond(callback);
     const timer = setInterval(callback, milliseconds);
     return () => clearInterval(timer);
   },

@@ -1,5 +1,6 @@
 import { MessageChannel } from 'node:worker_threads';
 import t from 'tap';
+import { Trigger } from '../base/repeat.ts';
 import type { NodeId } from '../raft/types.ts';
 import { Commands, OutcomeUnknownError } from './commands-in-flight.ts';
 import { RemoteCore, serveCore } from './core-port.ts';
@@ -112,6 +113,7 @@ function nodeWith({
     configuredElectionMilliseconds: 500,
     status: () => ({ id: self, role, term: 1, leader, configuration }),
     machine: openStateMachine(':memory:'),
+    changes: new Trigger(),
     propose,
     linearize,
     hurry: () => {},

@@ -26,9 +26,9 @@ export interface HousekeepingDependencies {
   log(message: string): void;
 }
 
-const leaseCheckMilliseconds = 250;
-/** The history and the disk space are checked once per this number of lease checks. */
-const leaseChecksPerSpaceCheck = 4;
+const checkMilliseconds = 1_000;
+/** The leases are also checked soon after a change, and at an expiry. Each check reads all of them. */
+const leasePauses = { min: 100, max: 250 };
 const sweepPauseMilliseconds = 5;
 const changesInASweep = 100;
 const pagesReleasedAtOnce = 256;
@@ -42,7 +42,8 @@ export class Housekeeping {
   readonly #around: HousekeepingDependencies;
   readonly #stop: Cancel;
   #stopSweep: Cancel | null = null;
-  #checks = 0;
+  #stopLeaseCheck: Cancel | null = null;
+  #leaseVersion = '';
   #busy = false;
   #closed = false;
   /**
@@ -54,19 +55,40 @@ export class Housekeeping {
 
   constructor(around: HousekeepingDependencies) {
     this.#around = around;
-    this.#stop = around.clock.every(leaseCheckMilliseconds, () => this.#check());
+    this.#stop = around.clock.every(checkMilliseconds, () => this.#check());
+  }
+
+  /** Call it whenever the role of this node or its state may have changed. */
+  changed(): void {
+    if (this.#stopLeaseCheck === null && this.#around.leases.version !== this.#leaseVersion)
+      this.#checkLeasesAfter(leasePauses.min);
   }
 
   close(): void {
     this.#closed = true;
     this.#stop();
     this.#stopSweep?.();
+    this.#stopLeaseCheck?.();
+  }
+
+  #checkLeasesAfter(milliseconds: number): void {
+    if (this.#closed) return;
+    this.#stopLeaseCheck ??= this.#around.clock.after(milliseconds, () => {
+      this.#stopLeaseCheck = null;
+      this.#checkLeases();
+    });
+  }
+
+  #checkLeases(): void {
+    const { leases } = this.#around;
+    this.#leaseVersion = leases.version;
+    const next = leases.check();
+    if (next < checkMilliseconds)
+      this.#checkLeasesAfter(Math.max(leasePauses.min, Math.min(next, leasePauses.max)));
   }
 
   #check(): void {
-    this.#around.leases.check();
-    this.#checks += 1;
-    if (this.#checks % leaseChecksPerSpaceCheck !== 0) return;
+    this.#checkLeases();
     if (this.#stopSweep === null) this.#sweep();
     if (!this.#busy) void this.#lookAfterSpace();
   }

@@ -1,4 +1,5 @@
 import t from 'tap';
+import { Trigger } from '../base/repeat.ts';
 import type { LogIndex, NodeId, Term } from '../raft/types.ts';
 import { realDependencies } from './clock.ts';
 import { Leases } from './leases.ts';
@@ -22,6 +23,7 @@ function coreThatLeads(confirms: () => Promise<boolean>): ReplicatedCore {
     configuredElectionMilliseconds: 500,
     status: () => ({ id, role: 'leader', term: 1, leader: id, configuration }),
     machine,
+    changes: new Trigger(),
     linearize: confirms,
     obstacle: null,
   } as unknown as Replica;

@@ -34,11 +34,19 @@ export class Leases {
     this.#around = around;
   }
 
-  /** Ends expired leases. Call this several times a second. */
-  check(): void {
-    if (!this.#isCounting()) return;
+  /** Changes whenever `check` has something new to count. */
+  get version(): string {
+    const term = this.#around.leadingTerm();
+    return term === null ? '' : `${term} ${this.#around.changes()}`;
+  }
+
+  /** Ends expired leases. Returns the milliseconds until the next expiry, and at most 0 while a lease ends. */
+  check(): number {
+    if (!this.#isCounting()) return Infinity;
     const now = this.#around.clock.now();
+    let next = Infinity;
     for (const counted of this.#counted.values()) {
+      next = Math.min(next, counted.ends - now);
       if (counted.ending || now < counted.ends) continue;
       counted.ending = true;
       this.#around.revoke(counted.lease).then(
@@ -49,6 +57,7 @@ export class Leases {
         },
       );
     }
+    return next;
   }
 
   /**

@@ -26,11 +26,8 @@ interface Listener {
 const revisionsAtOnce = 500;
 /** Pause between two requests to the leader. */
 const remotePauseMilliseconds = 50;
-/**
- * How often to check whether the local state is being replicated from the leader. Changes do not wait for
- * this check: `applied` passes them on at once.
- */
-const localPauseMilliseconds = 500;
+/** A node that has lost its leader waits this long, because the next one often follows at once. */
+const lostPauseMilliseconds = 250;
 const noChanges: readonly Change[] = [];
 
 export class LiveStream {
@@ -62,7 +59,7 @@ export class LiveStream {
       const told = this.#told;
       hear({ changes: noChanges, since: told, through: told, gap: false });
     }
-    void this.#poll();
+    if (view === null) void this.#poll(0);
     return () => {
       this.#listeners.delete(listener);
       if (this.#listeners.size === 0) this.#told = null;
@@ -81,6 +78,11 @@ export class LiveStream {
       if (newest <= this.#told) return;
       this.#tell(view.changes(this.#told + 1, revisionsAtOnce, this.#wantsPrevious()), newest);
     }
+  }
+
+  /** Call it whenever the replication of the local state may have ended. */
+  changed(): void {
+    if (!this.#polling && this.#needsLeader()) void this.#poll(lostPauseMilliseconds);
   }
 
   /**
@@ -134,20 +136,21 @@ export class LiveStream {
     for (const { hear } of this.#listeners) hear({ changes, since, through, gap });
   }
 
-  /**
-   * Runs while there are listeners. Asks the leader for changes whenever the local state is not being
-   * replicated.
-   */
-  async #poll(): Promise<void> {
+  #needsLeader(): boolean {
+    return this.#listeners.size > 0 && !this.#closed && this.#around.local() === null;
+  }
+
+  /** Asks the leader for changes, until the local state is being replicated again. */
+  async #poll(firstPauseMilliseconds: number): Promise<void> {
     if (this.#polling) return;
     this.#polling = true;
-    while (this.#listeners.size > 0 && !this.#closed) {
-      const isLocal = this.#around.local() !== null;
-      if (isLocal) this.applied();
-      else await this.#pollOnce();
-      await pause(this.#around.clock, isLocal ? localPauseMilliseconds : remotePauseMilliseconds);
+    if (firstPauseMilliseconds > 0) await pause(this.#around.clock, firstPauseMilliseconds);
+    while (this.#needsLeader()) {
+      await this.#pollOnce();
+      await pause(this.#around.clock, remotePauseMilliseconds);
     }
     this.#polling = false;
+    if (!this.#closed) this.applied();
   }
 
   async #pollOnce(): Promise<void> {

@@ -7,6 +7,7 @@
 
 import type { Log } from '../base/logging/log.ts';
 import { messageOf } from '../base/message-of.ts';
+import { Trigger } from '../base/repeat.ts';
 import { Raft } from '../raft/raft.ts';
 import type {
   AppendRequest,
@@ -69,9 +70,16 @@ const silentMilliseconds = 1_000;
  * After a process has ended, all nodes that were connected to it notice the lost connection within this time.
  */
 const noticeMilliseconds = 10;
+/** The time between the ticks of a leader that has nobody to send heartbeats to. */
+const aloneTickMilliseconds = 1_000;
 const defaultKeepBytes = 32 * 1024 * 1024;
 
 export class Replica {
+  /**
+   * Fires whenever the status or the state may have changed, which is often. Listeners must be quick, and may
+   * only read the replica.
+   */
+  readonly changes = new Trigger();
   readonly #options: ReplicaOptions;
   readonly #log: LogStorage;
   readonly #pending: PendingWork;
@@ -82,11 +90,11 @@ export class Replica {
   readonly #received: SnapshotReceiver;
   readonly #timing: AdaptiveTiming;
   readonly #applying: ApplyQueue;
-  readonly #cancelTicks: Cancel;
   readonly #kept = new KeptBytes();
   readonly #alarmPause: AlarmPause;
   readonly #held: HeldMessages;
   #raft: Raft;
+  #ticks: { readonly leftOut: number; readonly cancel: Cancel } | null = null;
   /** Contains `log` or `state` while a write to it fails because the disk is full. */
   readonly #full = new Set<'log' | 'state'>();
   #closed = false;
@@ -153,7 +161,6 @@ export class Replica {
       propose: (command) => this.#raft.propose(this.#kept.keep(command)),
       resultOf: (outcome) => this.#resultOf(outcome),
     });
-    this.#cancelTicks = clock.every(this.tickMilliseconds, () => this.#tick());
     if (options.founder) this.#standAtOnce();
     this.#act();
   }
@@ -377,6 +384,7 @@ export class Replica {
     this.#raft = this.#createRaft(hardState, blankBase, []);
     this.#paused = false;
     this.#options.onApplied();
+    this.#actSoon();
   }
 
   /**
@@ -393,7 +401,7 @@ export class Replica {
   async close(): Promise<void> {
     this.#closed = true;
     this.#persisting.close();
-    this.#cancelTicks();
+    this.#ticks?.cancel();
     this.#applying.stop();
     this.#held.close();
     this.#snapshots.close();
@@ -446,9 +454,23 @@ export class Replica {
       this.#raft.tick();
   }
 
-  #tick(): void {
+  /** A leader without other replicas ticks rarely, only to adapt the election timeout to its disk. */
+  #scheduleTicks(): void {
+    const { tickMilliseconds } = this;
+    const leftOut = this.#raft.leadsAlone ? Math.ceil(aloneTickMilliseconds / tickMilliseconds) - 1 : 0;
+    if (leftOut === this.#ticks?.leftOut) return;
+    this.#ticks?.cancel();
+    this.#timing.restart();
+    const { clock } = this.#options.dependencies;
+    this.#ticks = {
+      leftOut,
+      cancel: clock.every((leftOut + 1) * tickMilliseconds, () => this.#tick(leftOut)),
+    };
+  }
+
+  #tick(leftOut: number): void {
     if (this.#closed || this.#paused) return;
-    this.#timing.ticked();
+    this.#timing.ticked(leftOut);
     this.#raft.setElectionTicks(this.#timing.electionTicks);
     this.#raft.tick();
     this.#act();
@@ -495,7 +517,10 @@ export class Replica {
     }
     void this.#persisting.run();
     this.#apply();
-    if (!this.#closed && !this.#paused) this.#held.consider(this.#raft);
+    if (this.#closed || this.#paused) return;
+    this.#held.consider(this.#raft);
+    this.#scheduleTicks();
+    this.changes.fire();
   }
 
   #durable(batch: readonly Ready[]): void {
@@ -527,6 +552,7 @@ export class Replica {
     this.#raft.applied(index);
     this.#pending.applied(index, results, entries);
     this.#options.onApplied();
+    this.changes.fire();
     this.#compaction.consider(index);
     this.#writeAhead.consider();
     if (this.#raft.hasReady()) this.#actSoon();
@@ -571,7 +597,7 @@ export class Replica {
   #fail(message: string): void {
     if (this.#closed) return;
     this.#closed = true;
-    this.#cancelTicks();
+    this.#ticks?.cancel();
     this.#applying.stop();
     this.#pending.failAll();
     this.#options.onFatal(message);

@@ -73,6 +73,7 @@ export class ReplicatedCore implements StoreCore {
   readonly #live: LiveStream;
   readonly #snapshots: SnapshotReaders;
   readonly #service: StoreService;
+  readonly #closed = new AbortController();
   readonly #writes = { pendingWrites: 0, failedWrites: 0 };
 
   constructor(replica: Replica, network: StoreNetwork, options: CoreOptions) {
@@ -121,6 +122,8 @@ export class ReplicatedCore implements StoreCore {
     );
     const { live, snapshots } = { live: this.#live, snapshots: this.#snapshots };
     this.#service = new StoreService({ local, live, snapshots, hurry: (id) => replica.hurry(id) });
+    for (const part of [live, this.#housekeeping])
+      replica.changes.listen(() => part.changed(), this.#closed.signal);
   }
 
   /** Must be called after the replica has applied entries, so that watches can read the changes. */
@@ -138,6 +141,7 @@ export class ReplicatedCore implements StoreCore {
   }
 
   close(): void {
+    this.#closed.abort();
     this.#housekeeping.close();
     this.#live.close();
     this.#snapshots.close();

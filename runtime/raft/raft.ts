@@ -247,6 +247,11 @@ export class Raft {
     if (this.#node.role === 'leader') onSnapshotFailed(this.#node, to, session);
   }
 
+  /** Whether this node leads, and has no other replica. It then needs no ticks. */
+  get leadsAlone(): boolean {
+    return this.#node.role === 'leader' && this.#node.progress.size === 0;
+  }
+
   status(): RaftStatus {
     const { id, role, term, leader, log, progress, transfer } = this.#node;
     return {

@@ -75,9 +75,12 @@ export class Renewer {
     this.#options = options;
     const loop = { clock: realClock, log: options.context.log, signal: this.#closed.signal };
     const failure = 'the certificate cannot be renewed yet';
-    void repeat({ ...loop, everyMilliseconds: maxRetryMilliseconds, failure }, async () => {
-      if (this.#isDue()) await this.#renew();
-      return everyMilliseconds;
+    let isRenewing = false;
+    const pause = () => (isRenewing ? maxRetryMilliseconds : everyMilliseconds);
+    void repeat({ ...loop, everyMilliseconds: pause, failure }, async () => {
+      isRenewing = this.#isDue();
+      if (isRenewing) await this.#renew();
+      isRenewing = false;
     });
   }
 

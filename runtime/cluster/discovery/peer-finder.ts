@@ -4,7 +4,8 @@
  * identity with its certificate. So a wrong or hostile endpoint costs only an attempt.
  */
 
-import { clearInterval, monotonicNow, setInterval } from '../../base/host/time.ts';
+import { everySecond } from '../../base/every-second.ts';
+import { monotonicNow } from '../../base/host/time.ts';
 import { plainAddress } from '../../base/ip-address.ts';
 import type { Log } from '../../base/logging/log.ts';
 import type { AddressBook } from '../../peers/address-book.ts';
@@ -15,7 +16,6 @@ import type { Credentials } from '../../peers/trust.ts';
 import type { Candidate, Candidates } from './candidates.ts';
 import { type Attempt, chooseProbes } from './choose-probes.ts';
 
-const roundMilliseconds = 1_000;
 /**
  * After a peer goes missing, the finder searches often for this long. Later it searches rarely, because a
  * peer that was off announces itself when it comes back.
@@ -40,19 +40,19 @@ export class PeerFinder {
   readonly #options: PeerFinderOptions;
   readonly #attempts = new Map<string, Attempt>();
   readonly #probing = new Set<string>();
-  readonly #timer: NodeJS.Timeout;
+  readonly #stopRounds: () => void;
   #missing: readonly string[] = [];
   #eagerUntil = 0;
   #closed = false;
 
   constructor(options: PeerFinderOptions) {
     this.#options = options;
-    this.#timer = setInterval(() => this.#round(), roundMilliseconds);
+    this.#stopRounds = everySecond(() => this.#round());
   }
 
   close(): void {
     this.#closed = true;
-    clearInterval(this.#timer);
+    this.#stopRounds();
   }
 
   #round(): void {

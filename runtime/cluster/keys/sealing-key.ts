@@ -9,8 +9,9 @@ import * as z from 'zod';
 import type { BackgroundFiles } from '../../base/files/background-files.ts';
 import { readTextIfPresent, writeFileDurably } from '../../base/files/durable.ts';
 import { randomBytes } from '../../base/host/random.ts';
-import { clearInterval, monotonicNow, setInterval } from '../../base/host/time.ts';
+import { monotonicNow } from '../../base/host/time.ts';
 import type { Log } from '../../base/logging/log.ts';
+import { realClock } from '../../datastore/clock.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import type { RpcLinks } from '../../peers/rpc-links.ts';
 import type { Configuration, NodeId } from '../../raft/types.ts';
@@ -75,7 +76,7 @@ export interface SealingKeeperOptions {
 
 export class SealingKeeper {
   readonly #options: SealingKeeperOptions;
-  readonly #timer: NodeJS.Timeout;
+  readonly #stopRounds: () => void;
   #key: Buffer | null;
   #roundsWithoutVote = 0;
   #asking = false;
@@ -87,7 +88,7 @@ export class SealingKeeper {
     this.#options = options;
     this.#key = loadSealingKey(options.dataDirectory);
     const { roundMilliseconds = everyMilliseconds } = options;
-    this.#timer = setInterval(() => void this.#look(), roundMilliseconds);
+    this.#stopRounds = realClock.every(roundMilliseconds, () => void this.#look());
   }
 
   /** The sealing key; null if this node does not have it, for example because it does not vote. */
@@ -154,7 +155,7 @@ export class SealingKeeper {
   }
 
   close(): void {
-    clearInterval(this.#timer);
+    this.#stopRounds();
   }
 
   async #look(): Promise<void> {

@@ -5,7 +5,8 @@
 
 import type { NodeRole } from '../../admin/protocol.ts';
 import { realClock } from '../../base/clock.ts';
-import { clearInterval, dateNow, monotonicNow, setInterval, sleep } from '../../base/host/time.ts';
+import { everySecond } from '../../base/every-second.ts';
+import { dateNow, monotonicNow, sleep } from '../../base/host/time.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { reportForPreviousVersion } from '../../base/previous-version.ts';
 import { protocol } from '../../base/protocol.ts';
@@ -47,7 +48,7 @@ const lastWordsPauseMilliseconds = 100;
 export class Reporter {
   readonly #context: MemberContext;
   readonly #cutOff = new CutOffWatch();
-  readonly #asking = setInterval(() => this.#askVoters(), everyMilliseconds);
+  readonly #stopAsking = everySecond(() => this.#askVoters());
   #leaderHint: NodeId | null = null;
   #role: NodeRole = 'spare';
   #spareCount = 0;
@@ -189,7 +190,7 @@ export class Reporter {
 
   close(): void {
     this.#closed.abort();
-    clearInterval(this.#asking);
+    this.#stopAsking();
   }
 
   /** The leader that other voters follow, while this node does not reach it; otherwise null. */

@@ -21,6 +21,8 @@ export type Probe = (address: string, port: number) => Promise<boolean>;
 
 /** The time between two rounds. Only a node whose state is in doubt is probed in every round. */
 const everyMilliseconds = 500;
+/** The time between two looks for other nodes, while there is none. */
+const aloneMilliseconds = 1_000;
 /** Maximum number of probes for all nodes together. In a larger cluster, each node is probed less often. */
 const maxProbesPerSecond = 40;
 /**
@@ -105,7 +107,7 @@ export function probeNodes(
     for (let round = 0; !signal.aborted; round += 1) {
       const ended = runRound(round);
       if (round === 0) probed.resolve(ended);
-      await pause(clock, everyMilliseconds, signal);
+      await pause(clock, peers.size > 0 ? everyMilliseconds : aloneMilliseconds, signal, { isPoll: true });
     }
   })();
   return {

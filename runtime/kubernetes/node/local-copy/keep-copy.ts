@@ -96,7 +96,7 @@ async function saveChanges(
     hasChanged = true;
   });
   while (!signal.aborted) {
-    await pause(clock, everyMilliseconds, signal);
+    await pause(clock, everyMilliseconds, signal, { isPoll: true });
     const before: boolean | null = wanted;
     wanted = isWanted() ?? before;
     if (!hasChanged && wanted === before) continue;

@@ -16,20 +16,44 @@ import { planHistory } from './choose-plan.ts';
 import { faults, powerCut } from './faults.ts';
 import { Journal } from './journal.ts';
 import { createBystander, release } from './operator.ts';
-import { describePlan, type FaultKind } from './plan.ts';
+import { describePlan, type FaultKind, type Plan } from './plan.ts';
 
 const maxRestartCuts = 2;
+const restSeconds = 60;
 
 adaptAgent();
 
 /** @param print gets every line of the history, and of the agents' logs */
-export async function runHistory(seed: number, print?: (line: string) => void): Promise<RunResult> {
-  const plan = planHistory(seed);
+export function runHistory(seed: number, print?: (line: string) => void): Promise<RunResult> {
+  return runSite(seed, planHistory(seed), live, print);
+}
+
+/** Lets a site come to rest. Returns how many timers the agent of each machine then fires in a second. */
+export async function countIdleTimers(plan: Plan): Promise<readonly number[]> {
+  let rates: readonly number[] = [];
+  const { failure } = await runSite(1, plan, async (site) => {
+    for (let count = 0; count < plan.machines; count += 1) switchOn(new Machine(site));
+    await awaitRecovery(site, new Set());
+    await site.sleep(restSeconds);
+    const before = site.machines.map(({ agent }) => agent!.firedTimers);
+    await site.sleep(restSeconds);
+    rates = site.machines.map(({ agent }, index) => (agent!.firedTimers - before[index]!) / restSeconds);
+  });
+  if (failure !== null) throw new Error(JSON.stringify(failure));
+  return rates;
+}
+
+async function runSite(
+  seed: number,
+  plan: Plan,
+  drive: (site: Site) => Promise<void>,
+  print?: (line: string) => void,
+): Promise<RunResult> {
   const world = new World(seed, plan.slowness);
   const journal = new Journal(world, print);
   const crash = (error: Error): void => journal.fail('no crash', error.stack ?? String(error));
   startOutside(world).after(0, async () => {
-    await live(new Site(plan, journal));
+    await drive(new Site(plan, journal));
     world.end();
   });
   process.on('uncaughtException', crash);

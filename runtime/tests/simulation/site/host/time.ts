@@ -45,10 +45,11 @@ class Timer {
 
 /** As in Node.js, a delay that is out of range becomes one millisecond. */
 export function setTimeout(run: (...values: unknown[]) => void, delay: number, ...values: unknown[]): Timer {
-  return new Timer(
-    values.length === 0 ? run : () => run(...values),
-    delay >= 1 && delay < 2 ** 31 ? delay : 1,
-  );
+  const fire = (): void => {
+    current().firedTimers += 1;
+    run(...values);
+  };
+  return new Timer(fire, delay >= 1 && delay < 2 ** 31 ? delay : 1);
 }
 
 export function setInterval(run: () => void, milliseconds: number): Timer {

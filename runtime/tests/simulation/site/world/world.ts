@@ -106,6 +106,8 @@ export class World {
 /** A process with all its threads, or a kernel. Its events are dropped when it ends. */
 export class Program {
   isAlive = true;
+  /** The number of its calls of `setTimeout` and rounds of `setInterval` that have fired. */
+  firedTimers = 0;
   readonly computer: Computer;
   readonly world: World;
   readonly startedAt: number;
