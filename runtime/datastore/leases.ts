@@ -40,7 +40,7 @@ export class Leases {
     return term === null ? '' : `${term} ${this.#around.changes()}`;
   }
 
-  /** Ends expired leases. Returns the milliseconds until the next expiry, and at most 0 while a lease ends. */
+  /** Ends expired leases. Returns the milliseconds until the next expiry; at most 0 while a lease ends. */
   check(): number {
     if (!this.#isCounting()) return Infinity;
     const now = this.#around.clock.now();

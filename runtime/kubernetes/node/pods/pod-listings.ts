@@ -1,6 +1,6 @@
 /**
- * Lists a pod's sandboxes and containers, and keeps the lists for a moment. Most rounds of a starting pod only
- * follow its own status writes, or the engine's events about what the round before has done.
+ * Lists a pod's sandboxes and containers, and keeps the lists for a moment. Most rounds of a starting pod
+ * only follow its own status writes, or the engine's events about what the round before has done.
  */
 import type { ContainerEvent, CriClient } from '../engine/cri-client.ts';
 import { type CriMessage, cri } from '../engine/cri-messages.ts';
