@@ -26,17 +26,24 @@ export interface ApplyOptions {
   readonly keepsDirectoryLinks: boolean;
 }
 
+interface FilePart {
+  readonly file: string;
+  readonly offset: number;
+  readonly sizeBytes: number;
+}
+
 const whiteoutPrefix = '.wh.';
 const opaqueMark = '.wh..wh..opq';
 
 /**
  * The tree only refers to the archive's content, so the archive file must exist until the tree has been
  * written.
- * @param archive the path of an archive that is not compressed.
+ * @param archive the path of an archive that is not compressed, or its place inside another file.
  * @throws TarError, FileTreeError
  */
-export function applyArchive(root: DirectoryNode, archive: string, options: ApplyOptions): void {
-  const entries = readEntries(archive);
+export function applyArchive(root: DirectoryNode, archive: string | FilePart, options: ApplyOptions): void {
+  const part = typeof archive === 'string' ? { file: archive, offset: 0, sizeBytes: Infinity } : archive;
+  const entries = readEntries(part);
   // Apply whiteouts first: they affect only lower layers, regardless of their position in the archive.
   for (const { name } of entries) applyWhiteout(root, name);
   const devices = new Set(
@@ -45,14 +52,17 @@ export function applyArchive(root: DirectoryNode, archive: string, options: Appl
   for (const entry of entries) {
     if (path.posix.basename(entry.name).startsWith(whiteoutPrefix)) continue;
     const isDevice = entry.kind === 'hardLink' && devices.has(namesOf(entry.target).join('/'));
-    applyEntry(root, isDevice ? { ...entry, kind: 'device' } : entry, archive, options);
+    applyEntry(root, isDevice ? { ...entry, kind: 'device' } : entry, part, options);
   }
 }
 
-function readEntries(archive: string): StoredEntry[] {
-  using file = openScoped(archive, 'r');
-  const { size, read } = contentOfOpenFile(file.descriptor);
-  const entries = [...decodeEntries(read)];
+function readEntries({ file, offset: start, sizeBytes }: FilePart): StoredEntry[] {
+  using opened = openScoped(file, 'r');
+  const whole = contentOfOpenFile(opened.descriptor);
+  const size = Math.min(sizeBytes, whole.size - start);
+  const entries = [
+    ...decodeEntries((offset, length) => whole.read(start + offset, Math.min(length, size - offset))),
+  ];
   const last = entries.at(-1);
   if (last !== undefined && endOf(last) > size)
     throw new TarError(`the archive ends within ${JSON.stringify(last.name)}`);
@@ -84,7 +94,7 @@ function applyWhiteout(root: DirectoryNode, entryName: string): void {
 function applyEntry(
   root: DirectoryNode,
   entry: StoredEntry,
-  archive: string,
+  archive: FilePart,
   { keepsDirectoryLinks }: ApplyOptions,
 ): void {
   const { name, kind, mode, userId, groupId, modifiedAt, sizeBytes, offset, segments, target } = entry;
@@ -101,7 +111,12 @@ function applyEntry(
     }
     case 'file':
     case 'sparseFile': {
-      const content = { file: archive, offset, sizeBytes, ...(segments && { segments }) };
+      const content = {
+        file: archive.file,
+        offset: archive.offset + offset,
+        sizeBytes,
+        ...(segments && { segments }),
+      };
       place(root, name, { kind: 'file', ownership, modifiedAt, content });
       return;
     }

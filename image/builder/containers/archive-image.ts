@@ -2,12 +2,13 @@
 
 import path from 'node:path';
 import * as z from 'zod';
+import { layerCompressionOf } from '../../../runtime/base/image-archive/compression.ts';
 import { messageOf } from '../../../runtime/base/message-of.ts';
 import type { Architecture } from '../../base/architecture.ts';
 import { applyArchive } from '../../base/file-tree/apply-archive.ts';
 import { newDirectory } from '../../base/file-tree/file-tree.ts';
 import { chooseImage } from './choose-image.ts';
-import { extractLayer, type OciLayout, openLayout, problem, readDocument } from './oci-layout.ts';
+import { extractLayer, type OciLayout, openLayout, partOf, problem, readDocument } from './oci-layout.ts';
 import type { ImageContent } from './write-image.ts';
 
 const configSchema = z.object({
@@ -44,8 +45,11 @@ export async function mergeLayers(
     );
   const root = newDirectory();
   for (const [index, layer] of layers.entries()) {
-    const archive = path.join(workDirectory, `${index}.tar`);
-    await extractLayer(layout, { ...layer, diffId: diffIds[index]! }, archive);
+    const content = partOf(layout, layer.digest);
+    const place = layout.isOwn && layerCompressionOf(content) === null && content.place;
+    const archive = place ? { ...place, sizeBytes: content.size } : path.join(workDirectory, `${index}.tar`);
+    if (typeof archive === 'string')
+      await extractLayer(layout, { ...layer, diffId: diffIds[index]! }, archive);
     try {
       applyArchive(root, archive, { keepsDirectoryLinks: false });
     } catch (cause) {

@@ -32,8 +32,12 @@ import { sha256OfFile } from '../disk/write-disk.ts';
 export interface OciLayout extends Pick<ImageArchive, 'manifests' | 'find'> {
   /** The name for error messages. */
   readonly path: string;
+  /** Whether the builder has made the file itself, so that its layers need no check and no copy. */
+  readonly isOwn?: boolean;
 }
 
+/** The stage of the cache with the results of container engines. */
+export const builtStage = 'built-images';
 const maxDocumentBytes = 2 ** 24;
 
 /**
@@ -49,7 +53,11 @@ export async function openLayout(
   );
   const manifests = [...new Map(archive.manifests.map((one) => [one.digest, one])).values()];
   if (manifests.length === 0) throw problem(path, `it is not a container image. ${exportAdvice}`);
-  return { ...archive, manifests, path };
+  return { ...archive, manifests, path, isOwn: isBuilt(path) };
+}
+
+function isBuilt(file: string): boolean {
+  return path.dirname(path.dirname(path.resolve(file))) === path.resolve(openCache().directory, builtStage);
 }
 
 async function plainPathOf(path: string): Promise<string> {

@@ -7,6 +7,8 @@ export interface Content {
   readonly size: number;
   /** Returns fewer bytes at the end. */
   readonly read: (offset: number, length: number) => Buffer;
+  /** Set if the bytes lie in a named file in one piece. */
+  readonly place?: { readonly file: string; readonly offset: number } | undefined;
 }
 
 export async function* piecesOf(
@@ -26,7 +28,7 @@ export function contentOfFile(file: string): Content {
     using stack = new DisposableStack();
     return contentOfOpenFile(stack.adopt(openSync(file, 'r'), closeSync)).read(offset, length);
   };
-  return { size: statSync(file).size, read };
+  return { size: statSync(file).size, read, place: { file, offset: 0 } };
 }
 
 export function contentOfOpenFile(descriptor: number): Content {

@@ -113,7 +113,7 @@ async function openFiles(file: string, stack: AsyncDisposableStack): Promise<Arc
       return statSync(inside, { throwIfNoEntry: false })?.isFile() ? contentOfFile(inside) : null;
     };
   const raw = found.isFile()
-    ? contentOfOpenFile(stack.adopt(openSync(file, 'r'), closeSync))
+    ? { ...contentOfOpenFile(stack.adopt(openSync(file, 'r'), closeSync)), place: { file, offset: 0 } }
     : await spool(createReadStream(file), stack);
   const format = compressionOf(raw);
   const plain = format === null ? raw : await spool(decompress(raw, format), stack);

@@ -55,5 +55,6 @@ function contentOf(archive: Content, { offset: start, sizeBytes: size, segments 
     }
     return bytes;
   };
-  return { size, read };
+  const { place } = archive;
+  return { size, read, place: place && !segments ? { ...place, offset: place.offset + start } : undefined };
 }

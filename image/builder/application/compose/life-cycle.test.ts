@@ -7,6 +7,9 @@ import { architectureOf } from '../../../base/architecture.ts';
 import { addImage, tarOf, writeIndex } from '../../containers/testing/write-layout.ts';
 import { openCompose } from './testing/open-compose.ts';
 
+/** A line for a mock engine. Each build gets another ID. */
+const writeId = `for word; do case $word in --iidfile=*) echo $$ >"\${word#*=}";; esac; done`;
+
 t.setTimeout(300_000);
 
 const rulesIn = (workload: unknown) => dockerRulesOf(objectAt(workload, 'spec', 'template'));
@@ -67,7 +70,7 @@ t.test('the volumes, the user and the health check of a built image count', asyn
   writeIndex(at('layout'), [addImage(at('layout'), [{ tar }], { config })]);
   write({
     'app/Dockerfile': 'FROM scratch',
-    'bin/docker': `#!/bin/sh\necho $1 >> ${at('calls')}\n[ $1 != save ] || tar -cf $3 -C ${at('layout')} .`,
+    'bin/docker': `#!/bin/sh\n${writeId}\necho $1 >> ${at('calls')}\n[ $1 != save ] || tar -cf $3 -C ${at('layout')} .`,
   });
   const architecture = architectureOf('x86_64');
   const built = await render('services: { a: { build: app } }', '', { architecture });
@@ -94,7 +97,7 @@ t.test('a build gets its secrets, its contexts, and the new image of its base', 
     'app/Dockerfile': 'ARG TAG=latest\nFROM shop-base:$TAG AS tools',
     'shared/file': '',
     token: 'token',
-    'bin/docker': `#!/bin/sh\n[ $1 != build ] || echo $* >> ${at('calls')}\n[ $1 != save ] || tar -cf $3 -C ${at('layout')} .`,
+    'bin/docker': `#!/bin/sh\n${writeId}\n[ $1 != build ] || echo $* >> ${at('calls')}\n[ $1 != save ] || tar -cf $3 -C ${at('layout')} .`,
   });
   const file = `services:
   app: { build: { context: app, secrets: [{ source: token, target: npm }], additional_contexts: [more=./shared] } }

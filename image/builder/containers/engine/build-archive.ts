@@ -7,18 +7,20 @@ import path from 'node:path';
 import { blobName } from '../../../../runtime/base/image-archive/image-archive.ts';
 import { type Cache, cached, cacheKey } from '../../../base/cache/cache.ts';
 import { temporaryDirectory } from '../../../base/cache/temporary.ts';
+import { takeTurn } from '../../../base/cache/turn.ts';
 import { newDirectory, ownedByRoot, place } from '../../../base/file-tree/file-tree.ts';
 import { writeArchive } from '../../../base/file-tree/write-archive.ts';
 import { archiveDigest } from '../archive-digest.ts';
-import { readArchiveImage } from '../archive-image.ts';
+import { mergeLayers } from '../archive-image.ts';
 import { placeFile } from '../debian-image.ts';
+import { builtStage } from '../oci-layout.ts';
 import { imageFiles, writeImage } from '../write-image.ts';
 import { type PrivateContext, removeLogins } from './private-context.ts';
 import { type EngineJob, runEngine } from './run-engine.ts';
 
 const removedFile = 'removed.json';
 
-/** Returns an archive in the cache. The engine runs each time, with its own cache. */
+/** Returns an archive in the cache. The engine runs each time, but saves only an image that is new. */
 export async function buildArchive(
   job: Omit<EngineJob, 'workDirectory' | 'hidden'>,
   context: PrivateContext,
@@ -26,12 +28,18 @@ export async function buildArchive(
 ) {
   await using work = await temporaryDirectory(cache, 'building');
   const { name, architecture } = job;
-  const file = await runEngine({ ...job, hidden: context.hidden, workDirectory: work.directory });
-  const key = cacheKey([name, architecture.name, await archiveDigest(file), context.logins]);
-  const directory = await cached(cache, 'built-images', key, async (result) => {
+  // Builds of one image share a tag in the engine, by which the result is saved.
+  await using _turn = await takeTurn(path.join(cache.directory, `.engine-${name}-${architecture.name}.turn`));
+  const built = await runEngine({ ...job, hidden: context.hidden, workDirectory: work.directory });
+  const key = cacheKey([name, architecture.name, built.id, context.logins]);
+  const directory = await cached(cache, builtStage, key, async (result) => {
     const output = path.join(work.directory, 'merged');
     await mkdir(output);
-    const content = await readArchiveImage({ file, architecture, workDirectory: work.directory });
+    await using stack = new AsyncDisposableStack();
+    const content = await mergeLayers(await built.save(stack), {
+      architecture,
+      workDirectory: work.directory,
+    });
     await writeFile(
       path.join(result, removedFile),
       JSON.stringify(await removeLogins(content.root, context)),

@@ -25,6 +25,7 @@ async function openEngines(t: Test) {
     write({
       [`bin/${program}`]: `#!/bin/sh
 echo "${program} $* TOKEN=$TOKEN" >> '${at('log')}'
+for word; do case $word in --iidfile=*) /usr/bin/sha256sum <'${at('built.tar')}' >"\${word#*=}";; esac; done
 case $1 in
   ${failure}
   save) /bin/cp '${at('built.tar')}' "$3";;
@@ -154,7 +155,7 @@ await t.test(
 await t.test('Docker gets an ignore file with the keys beside a copy of the Dockerfile', async (t) => {
   const { install, make, options, log, at, write } = await openEngines(t);
   write({ 'app/.dockerignore': '*.log', 'app/k/image.key': '', 'app/k/image.pub': '' });
-  install('docker', `build) /bin/cat "\${5#--file=}" "\${5#--file=}.dockerignore" >> '${at('log')}';;`);
+  install('docker', `build) /bin/cat "\${6#--file=}" "\${6#--file=}.dockerignore" >> '${at('log')}';;`);
   await make(recipe, options);
   t.match(log(), 'FROM scratch*.log\nk\n');
   t.equal(readFileSync(at('app/.dockerignore'), 'utf8'), '*.log');
@@ -178,7 +179,7 @@ await t.test('the check of a recipe looks for the Dockerfile, and starts no engi
   const { install, resolve, make, options, at, log } = await openEngines(t);
   const check = (text: string) => resolve(text, { ...options, architecture: null });
   t.match((await check(recipe)).warnings, [/none is on the PATH/]);
-  install('docker', `build) /bin/cat "\${5#--file=}" >> '${at('log')}';;`);
+  install('docker', `build) /bin/cat "\${6#--file=}" >> '${at('log')}';;`);
   t.notMatch(JSON.stringify((await check(recipe)).written), /-secret/);
   t.notOk(existsSync(at('log')));
   await t.rejects(check('images: [{ name: a, build: none }]'), { message: /there is no folder/ });
@@ -188,4 +189,15 @@ await t.test('the check of a recipe looks for the Dockerfile, and starts no engi
     options,
   );
   t.match(log(), 'FROM inline');
+});
+
+await t.test('"build" does not save an image again that the engine has found unchanged', async (t) => {
+  const { install, make, options, log } = await openEngines(t);
+  install('buildah');
+  const [first, second] = [await make(recipe, options), await make(recipe, options)];
+  t.equal(second.description, first.description);
+  t.same(
+    [/^buildah build/gm, /^buildah push/gm].map((call) => log().match(call)?.length),
+    [2, 1],
+  );
 });

@@ -9,7 +9,7 @@ import { isInstalled } from '../../../base/process/is-installed.ts';
 import { run } from '../../../base/process/run.ts';
 import type { BuildSource } from '../../recipe/images-schema.ts';
 import { chooseImage } from '../choose-image.ts';
-import { openLayout } from '../oci-layout.ts';
+import { type OciLayout, openLayout } from '../oci-layout.ts';
 import { provideLogins } from './sudo-logins.ts';
 
 export interface EngineJob {
@@ -75,34 +75,41 @@ export function findMissingEngine(environment: EngineJob['environment']): string
   return `"build" needs Docker, Podman or Buildah, but none is on the PATH: install one. ${alternatives}`;
 }
 
-/**
- * Returns the path of the archive, in `workDirectory`.
- * @throws BuildError, whose message continues a line that names the image. It has no value of `args`.
- */
-export async function runEngine(job: EngineJob): Promise<string> {
-  const archive = await buildOnce(job, []);
-  if (await hasPlatform(archive, job.architecture)) return archive;
-  // After `FROM scratch`, Podman and Buildah reuse the layers of another platform, with their configuration.
-  job.onOutput?.('The result is for another platform. Building again without the engine’s cache.');
-  await rm(archive);
-  return buildOnce(job, ['--no-cache']);
+export interface EngineImage {
+  /** The engine's digest of the image, which changes with its content. */
+  readonly id: string;
+  /** Saves the image in `workDirectory`. Its parts stay readable until `stack` is disposed. */
+  readonly save: (stack: AsyncDisposableStack) => Promise<OciLayout>;
 }
 
-async function hasPlatform(archive: string, architecture: Architecture): Promise<boolean> {
-  await using stack = new AsyncDisposableStack();
+/** @throws BuildError, whose message continues a line that names the image. It has no value of `args`. */
+export async function runEngine(job: EngineJob): Promise<EngineImage> {
+  const first = await buildOnce(job, []);
+  const save: EngineImage['save'] = async (stack) => {
+    const layout = await first.save(stack);
+    if (await hasPlatform(layout, job.architecture)) return layout;
+    // After `FROM scratch`, Podman and Buildah reuse the layers of another platform, with their configuration.
+    job.onOutput?.('The result is for another platform. Building again without the engine’s cache.');
+    await rm(layout.path);
+    return await (await buildOnce(job, ['--no-cache'])).save(stack);
+  };
+  return { id: first.id, save };
+}
+
+async function hasPlatform(layout: OciLayout, architecture: Architecture): Promise<boolean> {
   const other = new BuildError('recipe', 'the image is for another platform');
-  return await chooseImage(await openLayout(archive, stack), architecture, () => other).then(
+  return await chooseImage(layout, architecture, () => other).then(
     () => true,
     (error: unknown) => (error === other ? false : Promise.reject(error)),
   );
 }
 
-async function buildOnce(job: EngineJob, further: readonly string[]): Promise<string> {
+async function buildOnce(job: EngineJob, further: readonly string[]): Promise<EngineImage> {
   const { build, architecture, environment: env, workDirectory } = job;
   const { program, options, save } = await chooseEngine(env);
   const platform = `linux/${architecture.debian}`;
   const tag = tagOf(job);
-  const archive = path.join(workDirectory, 'built.tar');
+  const [archive, idFile] = [path.join(workDirectory, 'built.tar'), path.join(workDirectory, 'id')];
   const { words, variables } = passArguments(build.args ?? {}, env);
   const target = build.target === undefined ? [] : [`--target=${build.target}`];
   // A builder of buildx may keep its result to itself. The tag would then still name the previous image.
@@ -116,6 +123,7 @@ async function buildOnce(job: EngineJob, further: readonly string[]): Promise<st
     ...(hasBuildx ? ['--load'] : []),
     `--platform=${platform}`,
     `--tag=${tag}`,
+    `--iidfile=${idFile}`,
     ...(await passInputs(job)),
     ...(await provideFiles(job, program)),
     ...further,
@@ -125,13 +133,7 @@ async function buildOnce(job: EngineJob, further: readonly string[]): Promise<st
     build.dockerfileInline ?? (await readFile(findDockerfile(build)!, 'utf8')),
   );
   const secrets = [...Object.values(build.args ?? {}), ...(await secretsOf(build))];
-  try {
-    await run(program, ['build', ...options, ...usual, ...target, ...words, build.context], {
-      env: { ...env, ...variables, ...logins },
-      onLine: (line) => job.onOutput?.(hideValues(line, secrets)),
-    });
-    await run(program, save(tag, archive), { env });
-  } catch (error) {
+  const explain = (error: unknown): never => {
     const output = hideValues(outputOf(error), secrets);
     const advice = /exec format error/i.test(output)
       ? `Its RUN steps need an emulator for ${platform}: install qemu-user-static with binfmt support.`
@@ -141,8 +143,18 @@ async function buildOnce(job: EngineJob, further: readonly string[]): Promise<st
       'command-failed',
       `${program} could not build ${build.context} for ${platform}:\n${output}\n${advice} ${alternatives}`,
     );
-  }
-  return archive;
+  };
+  await run(program, ['build', ...options, ...usual, ...target, ...words, build.context], {
+    env: { ...env, ...variables, ...logins },
+    onLine: (line) => job.onOutput?.(hideValues(line, secrets)),
+  }).catch(explain);
+  return {
+    id: await readFile(idFile, 'utf8'),
+    save: async (stack) => {
+      await run(program, save(tag, archive), { env }).catch(explain);
+      return { ...(await openLayout(archive, stack)), isOwn: true };
+    },
+  };
 }
 
 /** The tag stays in the engine, so that the next build finds its layers. */

@@ -25,6 +25,7 @@ async function openShop(t: Test, sites: number) {
   const { at, write, push, resolve } = await openImages(t);
   write({
     'bin/buildah': `#!/bin/sh
+for word; do case $word in --iidfile=*) /usr/bin/sha256sum <'${at('built.tar')}' >"\${word#*=}";; esac; done
 case $1 in
   build) echo >> '${at('builds')}';;
   push) /bin/cp '${at('built.tar')}' "\${3#docker-archive:}";;
