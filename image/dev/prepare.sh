@@ -55,7 +55,7 @@ host_packages() {
 	[ "$machines" = no ] || tools="$demo_tools $machine_tools"
 	[ "$arm" = no ] || tools="$tools qemu-system-aarch64=qemu-system-arm"
 	[ "$tests" = no ] || tools="$tools $test_tools"
-	[ "$job" != long ] || tools="$tools chromium=chromium debootstrap=debootstrap mmdebstrap=mmdebstrap faketime=faketime mariadbd=mariadb-server-core mariadb=mariadb-client-core"
+	[ "$job" != long ] || tools="$tools buildah=buildah chromium=chromium debootstrap=debootstrap mmdebstrap=mmdebstrap faketime=faketime mariadbd=mariadb-server-core mariadb=mariadb-client-core"
 	# shellcheck disable=SC2086 # lists of words
 	missing=$(missing_packages $tools)
 	missing=${missing% }

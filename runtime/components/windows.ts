@@ -37,7 +37,7 @@ function isOpen(text: string, timeZone: string, nowMilliseconds: number): boolea
   // A window such as 22:00-04:00 ends on the next day.
   const minutes = (to - from + dayMinutes) % dayMinutes || dayMinutes;
   const schedule = readSchedule(`${Number(fromMinute)} ${Number(fromHour)} * * ${days}`, 'UTC');
-  // Both ends are local times. A schedule in the zone would skip a start that daylight saving time leaves out.
+  // Both ends are local times. A schedule in the zone would skip a start that a clock change leaves out.
   const local = nowMilliseconds + offsetsIn(timeZone)(nowMilliseconds);
   return schedule.lastIn(local - minutes * minuteMilliseconds, local) !== null;
 }

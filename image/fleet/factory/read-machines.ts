@@ -125,7 +125,7 @@ function checkValues(values: MachineValues, line: number, refuse: Refuse): void 
   if (error !== undefined) throw refuse(line, `name: ${error.issues[0]?.message}`);
 }
 
-/** Many routers have a password of 20 digits. With a shortened one, the device would ship without a network. */
+/** Many routers have a password of 20 digits. A shortened one would leave the device offline. */
 export function findCellFault(values: MachineValues): ValueFault | null {
   const name = (['wifi', 'wifiPassword'] as const).find((one) =>
     [shortenedNumber, failedFormula].some((pattern) => pattern.test(values[one] ?? '')),

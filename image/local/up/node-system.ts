@@ -43,6 +43,8 @@ export interface SystemOptions {
 }
 
 const imageFiles = path.join(import.meta.dirname, '../../builder/root/files');
+/** `trivet up --watch` asks Debian only once, so an edit waits for no mirror and changes no other image. */
+const resolvedPackages = new Map<string, ImagePackages['packages']>();
 const engineSettings = 'usr/lib/trivet/containerd.toml';
 
 export async function placeNodeSystem(system: string, options: SystemOptions): Promise<void> {
@@ -105,8 +107,12 @@ export async function makeNodeContent(
   for (const one of image.images) {
     const names = debianPackagesOf(one);
     if (names === undefined) continue;
-    onStep?.(`Fetching the packages of the image ${one.name}.`);
-    packages.push({ name: one.name, packages: await providePackages(cache, names, image.components) });
+    const key = JSON.stringify([names, image.components]);
+    if (!resolvedPackages.has(key)) {
+      onStep?.(`Fetching the packages of the image ${one.name}.`);
+      resolvedPackages.set(key, await providePackages(cache, names, image.components));
+    }
+    packages.push({ name: one.name, packages: resolvedPackages.get(key)! });
   }
   for (const warning of await warnAboutImagePackages(cache, image.images, packages)) warn(warning);
   const images = await makeImages({

@@ -63,9 +63,7 @@ export interface ComposeInputs {
 }
 
 /** @throws BuildError that names each key that cannot work */
-export async function renderCompose(
-  rendering: ComposeRendering,
-): Promise<{
+export async function renderCompose(rendering: ComposeRendering): Promise<{
   readonly manifests: readonly ParsedManifest[];
   readonly summary: ComposeSummary;
   readonly inputs: ComposeInputs;

@@ -88,7 +88,7 @@ export async function runEngine(job: EngineJob): Promise<EngineImage> {
   const save: EngineImage['save'] = async (stack) => {
     const layout = await first.save(stack);
     if (await hasPlatform(layout, job.architecture)) return layout;
-    // After `FROM scratch`, Podman and Buildah reuse the layers of another platform, with their configuration.
+    // After `FROM scratch`, Podman and Buildah reuse the layers and configuration of another platform.
     job.onOutput?.('The result is for another platform. Building again without the engine’s cache.');
     await rm(layout.path);
     return await (await buildOnce(job, ['--no-cache'])).save(stack);

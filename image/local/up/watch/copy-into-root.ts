@@ -1,6 +1,6 @@
 /**
  * Copies a file into the root of a running container, which needs no program of the container. The container
- * may change its links at any moment, so each step is opened by itself, and links are resolved inside the root.
+ * may change its links at any moment, so each step is opened by itself, and links stay inside the root.
  */
 
 import fs from 'node:fs';

@@ -64,7 +64,6 @@ async function follow(
   synced: SyncedFiles,
   { applies, services }: ReturnType<typeof planChanges>,
 ): Promise<boolean> {
-  if (applies) return false;
   for (const change of services) {
     const isDone = await synced.change(change).catch((error: unknown) => {
       say(
@@ -75,9 +74,9 @@ async function follow(
     // A program that has crashed on an earlier change runs no container into which its repair could go.
     if (!isDone) return false;
     for (const command of change.commands) await exec(change.service, command);
-    say(describe(change));
+    if (change.copies.length > 0 || change.restarts) say(describe(change));
   }
-  return true;
+  return !applies;
 }
 
 function describe({ service, copies, restarts }: ServiceChange): string {
