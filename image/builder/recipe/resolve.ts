@@ -22,17 +22,14 @@ import { readInput } from './read-input.ts';
  */
 export async function resolveRecipe({ recipe, written }: ParsedRecipe, file: string): Promise<ParsedRecipe> {
   const directory = path.dirname(file);
-  const files = await Promise.all(recipe.files.map((one) => withContent(one, directory)));
-  const images = await Promise.all(
-    recipe.images.map((one) =>
-      resolveImage(recipe.strict ? { ...one, isStrict: true } : one, file, recipe.keys),
-    ),
+  // One after the other, so that the error always names the first file that cannot be read.
+  const files = await Array.fromAsync(recipe.files, (one) => withContent(one, directory));
+  const images = await Array.fromAsync(recipe.images, (one) =>
+    resolveImage(recipe.strict ? { ...one, isStrict: true } : one, file, recipe.keys),
   );
-  const certificates = await Promise.all(recipe.certificates.map((one) => certificateText(one, directory)));
-  const registries = await Promise.all(recipe.registries.map((one) => withCaText(one, directory)));
-  const overlays = await Promise.all(
-    (recipe.board?.overlays ?? []).map((one) => withContent(one, directory)),
-  );
+  const certificates = await Array.fromAsync(recipe.certificates, (one) => certificateText(one, directory));
+  const registries = await Array.fromAsync(recipe.registries, (one) => withCaText(one, directory));
+  const overlays = await Array.fromAsync(recipe.board?.overlays ?? [], (one) => withContent(one, directory));
   // Leave out `keys`, because its directory may exist only where the image was built. Leave out `extends`,
   // because the extended recipe is merged already.
   const { keys: _keys, extends: _extends, ...rest } = written;
@@ -92,14 +89,12 @@ export async function resolveImage(image: RecipeImage, file: string, keys?: stri
         digest: await pin('folder', node.source, node.digest, (at) => projectDigest(at, node.exclude)),
       },
     }),
-    ...(files && { files: await Promise.all(files.map((one) => withContent(one, directory))) }),
+    ...(files && { files: await Array.fromAsync(files, (one) => withContent(one, directory)) }),
     ...(folders && {
-      folders: await Promise.all(
-        folders.map(async (one) => ({
-          ...one,
-          digest: await pin('folder', one.source, one.digest, (at) => folderDigest(at, one.exclude)),
-        })),
-      ),
+      folders: await Array.fromAsync(folders, async (one) => ({
+        ...one,
+        digest: await pin('folder', one.source, one.digest, (at) => folderDigest(at, one.exclude)),
+      })),
     }),
   };
 }
