@@ -20,6 +20,7 @@ import { until } from '../../../../runtime/testing/until.ts';
 import { bucketKey } from '../../testing/seaweed.ts';
 import { openBucket, readFleet } from '../fleet-directory.ts';
 import { openDesk } from '../testing/desk.ts';
+import { openTeam } from './testing/test-team.ts';
 
 t.setTimeout(180_000);
 
@@ -131,4 +132,14 @@ t.test('the last backup and the machines outlast a revocation and a failing buck
     /^0 .*No report names a backup/s,
     'but that backup is outdated once the replacement has made its own',
   );
+});
+
+t.test('the end of a move does not give up a bucket that has backups', async (t) => {
+  const { owner, cluster } = await openTeam(t);
+  const [sites, next] = [['oslo', 'rome'].map((name) => cluster(name)), await servePuts(t)];
+  sites[0]!.backup = { completeAt: Date.now(), access: { id: '0000000a', copies: [], place: 0 } };
+  for (const site of sites) await site.run();
+  await owner.run('rotate bucket', { all: true, to: next.address, keepCredentials: true });
+  for (const site of sites) await site.run();
+  t.match(await owner.run('keys sync'), /All sites have moved.* Keep http\S+ while you need its backups/);
 });

@@ -50,10 +50,11 @@ export const settleKeys: Change = async (access, surveys) => {
     keys.bucket = nextBucket.address;
     delete keys.move;
   }
-  const old =
-    bucket.address === nextBucket.address
-      ? ''
-      : ` ${strangers ?? `No site uses ${bucket.address} any more.`}`;
+  const hasBackups = surveys.some(({ report }) => typeof report?.backup?.access?.place === 'number');
+  const use = hasBackups
+    ? `Keep ${bucket.address} while you need its backups, and at least until each site has made a new one.`
+    : `No site uses ${bucket.address} any more.`;
+  const old = bucket.address === nextBucket.address ? '' : ` ${strangers ?? use}`;
   return [...lines, `All sites have moved to ${nextBucket.address}.${old}`];
 };
 

@@ -7,6 +7,7 @@ import { messageOf } from '../../../base/message-of.ts';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import type { ComponentContext } from '../../component.ts';
 import { requestSchema } from '../format/orders.ts';
+import type { ReportedBackup } from '../format/report.ts';
 import { joinKeyStates } from '../keys/machine-key.ts';
 import { ConfigurationSource } from '../orders/configuration-source.ts';
 import { fetchOrder } from '../orders/fetch-order.ts';
@@ -25,6 +26,7 @@ export class TestCluster {
   /** The running machines. The first one leads. */
   running = ['node-1', 'node-2'];
   hasQuorum = true;
+  backup: ReportedBackup | null = null;
   operators: { key: string }[] = [];
   client = this.#openClient();
   readonly #directory: string;
@@ -79,6 +81,7 @@ export class TestCluster {
     const accepted = await readAccepted(this.client, leader.site!.key);
     const state = healthyReport(leader.site!.key.name, {
       hasQuorum: this.hasQuorum,
+      backup: this.backup,
       keys: joinKeyStates(machines.map((one) => one.keyState())),
       configuration: accepted && { revision: accepted.revision, isApplied: true },
     });
