@@ -59,7 +59,8 @@ export const fleet = {
       severity: 'critical',
       delaySeconds: 30,
       help: "A blank site [asks the fleet's bucket for its backups](fleet-replacement.md#a-blank-site-waits) before it starts the application. Check the uplink and the site's credential.",
-      staff: 'This machine needs the internet for its first start. Check its network cable and the router.',
+      staff:
+        'This machine needs the internet for its first start. Check its network cable and the router. If they work, call your support.',
     },
     AwaitsRestore: {
       severity: 'critical',

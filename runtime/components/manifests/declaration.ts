@@ -47,6 +47,9 @@ export const manifests = {
       severity: 'info',
       help: 'A release [waits for the next window](releases.md#opening-hours). `trivet update now` applies it at once.',
     },
+    ReleaseOverdue: {
+      help: 'The site was off in all [windows](releases.md#opening-hours) of a week. Change them, or run `trivet update now`.',
+    },
     ReleaseWaiting: {
       command: 'trivet update status',
       help: 'A release waits for a backup, a snapshot, an image, a Job or a locked disk. The message names it.',

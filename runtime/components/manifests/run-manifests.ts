@@ -279,6 +279,7 @@ class ReleaseFollower {
       ...((await this.#preparation?.look(release, list, moment)) ?? unprepared),
       offered: release,
       closedWindow: this.#context.closedWindow?.() ?? undefined,
+      wallMilliseconds: clock.wallNow(),
       isRevert: await this.#isRevert(state, offer),
       request: this.#store.request,
       ledSeconds: this.#ledSeconds,

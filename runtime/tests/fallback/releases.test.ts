@@ -83,6 +83,7 @@ function randomLook(random: () => number, offered: ReleaseRecord): TrialObservat
     offered,
     findings:
       random() < 0.7 ? [{ ...down, subject: `${down.subject}-${random()}`, isFinal: random() < 0.1 }] : [],
+    wallMilliseconds: 0,
     progress: pick(random, [0, 1, 2]),
     templates: offered.id,
     succeededTasks: 0,

@@ -47,9 +47,13 @@ export function describeSchedule({ origin, reason }: NonNullable<TrialState['sch
 }
 
 function schedule({ scheduled }: TrialState): readonly Problem[] {
-  return scheduled
-    ? [problemOf('ReleaseScheduled', `Release ${scheduled.origin}`, headed(describeSchedule(scheduled)))]
-    : [];
+  if (!scheduled) return [];
+  const subject = `Release ${scheduled.origin}`;
+  if (!scheduled.isOverdue)
+    return [problemOf('ReleaseScheduled', subject, headed(describeSchedule(scheduled)))];
+  const title = `The release of ${scheduled.origin} waits, because the site has missed all windows for over a week.`;
+  const advice = `${scheduled.reason} Leave the site on during a window, or change updates.windows.`;
+  return [problemOf('ReleaseOverdue', subject, { title, advice })];
 }
 
 /** Says what each way back from a stopped release costs. */

@@ -144,8 +144,15 @@ export const historySchema = z.object({
   failures: z.array(failureSchema),
   /** The origin of an older image that the machines offer, but whose manifests must not return. */
   barredOffer: z.string().nullable(),
-  /** The offered release that waits for a window, and a sentence on the window. */
-  scheduled: z.object({ origin: z.string(), reason: z.string() }).optional(),
+  /** The offered release that waits for a window, a sentence on the window, and the start of the wait. */
+  scheduled: z
+    .object({
+      origin: z.string(),
+      reason: z.string(),
+      since: z.number().optional(),
+      isOverdue: z.boolean().optional(),
+    })
+    .optional(),
   /** The ID of a release that an operator has freed from the windows. */
   urgent: z.string().optional(),
   /** The ID of the last release that has brought back the objects of the release before the applied one. */

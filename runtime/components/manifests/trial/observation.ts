@@ -41,6 +41,7 @@ export interface TrialObservation extends ReleaseLook {
   readonly request: TrialRequest | null;
   /** A sentence on why no window for releases is open. Missing if one is open, or if there are none. */
   readonly closedWindow?: string | undefined;
+  readonly wallMilliseconds: number;
   /** Whether the offered release has the same objects as the release to which a rollback would lead. */
   readonly isRevert?: boolean;
   /** The time that this leader has watched since its last observation. */

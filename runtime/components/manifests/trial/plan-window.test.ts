@@ -1,4 +1,5 @@
 import t from 'tap';
+import { clock } from '../../../kubernetes/controllers/testing/virtual-time.ts';
 import { beginScheduled } from '../state/requests.ts';
 import { jobOf, workloadOf } from '../testing/releases.ts';
 import { simulateSite } from '../testing/simulated-site.ts';
@@ -34,6 +35,26 @@ t.test('a release waits for the window, and its trial and rollback outlast the w
   t.same(await beginScheduled(site.client), ['shop 3']);
   await site.reaches(3, 'passed');
   t.same(await site.problems().then((all) => all.filter(({ code }) => code === 'ReleaseScheduled')), []);
+});
+
+t.test('a site that was off in all windows of a week warns, also if newer releases follow', async (t) => {
+  const site = await simulateSite(t, [web('web:1')]);
+  const { wallNow } = clock;
+  t.teardown(() => void Object.assign(clock, { wallNow }));
+  site.closedWindow = closed;
+  for (const [day, code] of [
+    [0, 'ReleaseScheduled'],
+    [7, 'ReleaseScheduled'],
+    [9, 'ReleaseOverdue'],
+  ] as const) {
+    Object.assign(clock, { wallNow: () => wallNow() + day * 86_400_000 });
+    site.offer(day + 2, [web(`web:${day + 2}`)]);
+    await site.wait(100);
+    t.match(await site.problems(), [{ code, severity: day === 9 ? 'warning' : 'info' }]);
+  }
+  site.closedWindow = null;
+  await site.reaches(11, 'passed');
+  t.same(await site.problems(), []);
 });
 
 t.test('the previous manifests return at once, but the newer ones then wait again', async (t) => {
