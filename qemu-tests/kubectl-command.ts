@@ -4,7 +4,7 @@ import { copyFileSync, mkdirSync } from 'node:fs';
 import path from 'node:path';
 import type { Readable } from 'node:stream';
 import type { Forward } from '../image/local/qemu/lab/gateway.ts';
-import { operatorKeyFile, personalDirectory } from '../runtime/cluster/operator/operator-key.ts';
+import { operatorKeyFile, personalDirectory } from '../runtime/cluster/operator/key-directories.ts';
 import { kubectlCommand } from '../runtime/testing/commands.ts';
 import { referenceProgram } from '../runtime/testing/reference-program.ts';
 import { trivet } from './trivet-command.ts';

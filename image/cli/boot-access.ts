@@ -11,9 +11,9 @@ import { askAccess, type OperatorAccess } from '../../runtime/cli/operator-acces
 import { openSession } from '../../runtime/cli/remote-session.ts';
 import { type ApiAccess, ask, requireSuccess } from '../../runtime/cluster/operator/api-request.ts';
 import { publishDashboardPorts } from '../../runtime/cluster/operator/dashboard-addresses.ts';
+import { operatorKeyFile } from '../../runtime/cluster/operator/key-directories.ts';
 import { formatKubeconfig } from '../../runtime/cluster/operator/kubeconfig.ts';
 import { writePrivate } from '../../runtime/cluster/operator/merge-kubeconfig.ts';
-import { operatorKeyFile } from '../../runtime/cluster/operator/operator-key.ts';
 import type { MachineView } from '../local/qemu/lab/cluster-watch.ts';
 import type { Forward, Gateway } from '../local/qemu/lab/gateway.ts';
 import type { Lab } from '../local/qemu/lab/lab.ts';

@@ -4,11 +4,8 @@ import os from 'node:os';
 import path from 'node:path';
 import t from 'tap';
 import { runningDirectory } from '../../runtime/cli/clusters/running-clusters.ts';
-import {
-  operatorKeyFile,
-  personalDirectory,
-  provideOperatorKey,
-} from '../../runtime/cluster/operator/operator-key.ts';
+import { operatorKeyFile, personalDirectory } from '../../runtime/cluster/operator/key-directories.ts';
+import { provideOperatorKey } from '../../runtime/cluster/operator/operator-key.ts';
 import { BootSite, type SiteParts } from './boot-site.ts';
 
 const skip = process.getuid?.() !== 0 && 'changing the user needs root';

@@ -5,7 +5,7 @@
 
 import { readFileSync } from 'node:fs';
 import type { Input } from '../../runtime/cli/words/command.ts';
-import { directoryOfOperators } from '../../runtime/cluster/operator/operator-key.ts';
+import { directoryOfOperators } from '../../runtime/cluster/operator/key-directories.ts';
 import { dnsLabelSchema } from '../../runtime/config/schema.ts';
 import { BuildError } from '../base/build-error.ts';
 import { readRecipeBeside } from '../builder/recipe/recipe-beside.ts';

@@ -3,10 +3,10 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import type { Input } from '../../runtime/cli/words/command.ts';
+import { operatorKeyFile } from '../../runtime/cluster/operator/key-directories.ts';
 import {
   type OperatorKey,
   operatorFingerprint,
-  operatorKeyFile,
   readOperatorKey,
 } from '../../runtime/cluster/operator/operator-key.ts';
 import { keyFingerprintOf } from '../../runtime/machine/updates/encryption.ts';

@@ -2,7 +2,7 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { stringify } from 'yaml';
-import { personalKeysDirectory } from '../../runtime/cluster/operator/operator-key.ts';
+import { personalKeysDirectory } from '../../runtime/cluster/operator/key-directories.ts';
 import { edition } from '../../runtime/config/release-schema.ts';
 import { BuildError } from '../base/build-error.ts';
 import { findComposeFiles } from '../builder/application/compose/load/load-project.ts';

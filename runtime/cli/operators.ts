@@ -5,11 +5,8 @@ import { type AgentAddress, askAgent } from '../admin/client.ts';
 import type { ValidParams } from '../admin/methods.ts';
 import { messageOf } from '../base/message-of.ts';
 import { previousVersion } from '../base/previous-version.ts';
-import {
-  operatorDirectory,
-  operatorFingerprint,
-  provideOperatorKey,
-} from '../cluster/operator/operator-key.ts';
+import { operatorDirectory } from '../cluster/operator/key-directories.ts';
+import { operatorFingerprint, provideOperatorKey } from '../cluster/operator/operator-key.ts';
 import type { TeamAnswer } from '../cluster/team/protocol.ts';
 import { decodeText } from '../config/decode-text.ts';
 import { operatorSchema } from '../config/operators-schema.ts';

@@ -5,7 +5,8 @@
  */
 import { readFileSync, statSync } from 'node:fs';
 import os from 'node:os';
-import { operatorDirectory, operatorFingerprint, readOperatorKey } from '../cluster/operator/operator-key.ts';
+import { operatorDirectory } from '../cluster/operator/key-directories.ts';
+import { operatorFingerprint, readOperatorKey } from '../cluster/operator/operator-key.ts';
 import { makeRecoveryKey } from '../machine/recovery/make-key.ts';
 import { openSealedKey } from '../machine/recovery/sealed-key.ts';
 import { readDevice } from '../machine/updates/device.ts';

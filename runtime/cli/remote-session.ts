@@ -2,7 +2,8 @@
 import { AdminError } from '../admin/client.ts';
 import type { ClusterStatus } from '../admin/protocol.ts';
 import { isForwarded } from '../cluster/operator/forwarded-port.ts';
-import { operatorDirectories, personalDirectory, readOperatorKey } from '../cluster/operator/operator-key.ts';
+import { operatorDirectories, personalDirectory } from '../cluster/operator/key-directories.ts';
+import { readOperatorKey } from '../cluster/operator/operator-key.ts';
 import { type Answerer, askNode, openNode, type SessionOptions } from '../cluster/operator/session.ts';
 import { defaultPeerPort, parseEndpoint } from '../peers/address-book.ts';
 import { type Endpoint, formatEndpoint } from '../peers/endpoint.ts';

@@ -1,6 +1,7 @@
 /** The operations of `trivet volumes` for data without a claim: in the trash, or on a disk. */
 import { askAgent } from '../admin/client.ts';
-import { operatorDirectory, readOperatorKey } from '../cluster/operator/operator-key.ts';
+import { operatorDirectory } from '../cluster/operator/key-directories.ts';
+import { readOperatorKey } from '../cluster/operator/operator-key.ts';
 import { bytes } from '../components/dashboard/page/format.ts';
 import type { Acceptance } from '../components/storage/accept.ts';
 import type { StoredVolume } from '../components/volumes/disks/calls.ts';

@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import path from 'node:path';
 import { constants, gunzipSync, inflateRawSync } from 'node:zlib';
-import { personalDirectory } from '../../../runtime/cluster/operator/operator-key.ts';
+import { personalDirectory } from '../../../runtime/cluster/operator/key-directories.ts';
 import { formatBatchKey } from '../../../runtime/cluster/vouchers/format/batch-key.ts';
 import { secretMinimumLength } from '../../../runtime/config/schema.ts';
 import { findSudoUsersFile } from '../../base/process/sudo-user.ts';

@@ -5,11 +5,13 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import {
-  OperatorKeyError,
-  operatorFingerprint,
   operatorKeyFile,
   operatorPublicFile,
   personalDirectory,
+} from '../../../runtime/cluster/operator/key-directories.ts';
+import {
+  OperatorKeyError,
+  operatorFingerprint,
   provideOperatorKey,
   readOperatorKey,
 } from '../../../runtime/cluster/operator/operator-key.ts';

@@ -1,7 +1,10 @@
 /** Finds the directory of keys that belongs to a recipe, or to the project in the working directory. */
 import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
-import { keyDirectoriesIn, personalKeysDirectory } from '../../../runtime/cluster/operator/operator-key.ts';
+import {
+  keyDirectoriesIn,
+  personalKeysDirectory,
+} from '../../../runtime/cluster/operator/key-directories.ts';
 import { keyFingerprintOf } from '../../../runtime/machine/updates/encryption.ts';
 import { BuildError } from '../../base/build-error.ts';
 import { findSudoUsersFile } from '../../base/process/sudo-user.ts';

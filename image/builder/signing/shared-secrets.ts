@@ -3,7 +3,7 @@ import { createHmac, randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { writeFileDurably } from '../../../runtime/base/files/durable.ts';
-import { fingerprintFile } from '../../../runtime/cluster/operator/operator-key.ts';
+import { fingerprintFile } from '../../../runtime/cluster/operator/key-directories.ts';
 import { secretMinimumLength } from '../../../runtime/config/schema.ts';
 import { keyFingerprintOf, updateKeySchema } from '../../../runtime/machine/updates/encryption.ts';
 import { BuildError } from '../../base/build-error.ts';

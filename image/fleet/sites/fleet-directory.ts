@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import * as z from 'zod';
 import { readAwsProfile } from '../../../runtime/cli/aws-profile.ts';
-import { operatorDirectory, operatorKeyFile } from '../../../runtime/cluster/operator/operator-key.ts';
+import { operatorDirectory, operatorKeyFile } from '../../../runtime/cluster/operator/key-directories.ts';
 import { Bucket, type BucketLocation, locationSchema } from '../../../runtime/components/bucket/bucket.ts';
 import { labelPattern, labelRule } from '../../../runtime/components/fleet/declaration.ts';
 import { type ReaderKey, readerSchema } from '../../../runtime/components/fleet/format/keys.ts';

@@ -11,8 +11,8 @@ import {
   runningDirectory,
 } from '../../../runtime/cli/clusters/running-clusters.ts';
 import { hasOwnAgent } from '../../../runtime/cli/commands/reach-node.ts';
+import { operatorKeyFile } from '../../../runtime/cluster/operator/key-directories.ts';
 import { writePrivate } from '../../../runtime/cluster/operator/merge-kubeconfig.ts';
-import { operatorKeyFile } from '../../../runtime/cluster/operator/operator-key.ts';
 import { asUser, homeOf, type User } from '../../base/process/sudo-user.ts';
 
 export class Announcement implements Disposable {

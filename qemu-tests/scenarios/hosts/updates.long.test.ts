@@ -4,7 +4,7 @@ import path from 'node:path';
 import t from 'tap';
 import { releasedCommits } from '../../../image/dev/released-versions.ts';
 import { waitUntil } from '../../../image/local/qemu/lab/wait.ts';
-import { personalDirectory } from '../../../runtime/cluster/operator/operator-key.ts';
+import { personalDirectory } from '../../../runtime/cluster/operator/key-directories.ts';
 import { unpackReleasedProgram } from '../../../runtime/tests/integration/testing/released.ts';
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../../kubectl-command.ts';
 import { trivet } from '../../trivet-command.ts';

@@ -12,7 +12,7 @@ import { findForward, getKey, putKey, waitForCluster } from '../../../image/loca
 import { waitUntil } from '../../../image/local/qemu/lab/wait.ts';
 import type { Machine } from '../../../image/local/qemu/machine/machine.ts';
 import type { SystemStatus } from '../../../runtime/admin/protocol.ts';
-import { personalDirectory } from '../../../runtime/cluster/operator/operator-key.ts';
+import { personalDirectory } from '../../../runtime/cluster/operator/key-directories.ts';
 import { buildRecipe, trivet } from '../../trivet-command.ts';
 import { buildRelease, needsHistory } from '../testing/released-image.ts';
 import { formingLimitSeconds, stageDirectory, stageLab } from '../testing/stage.ts';

@@ -12,12 +12,8 @@ import { type BackupHeader, openOperatorKeys } from '../../cluster/backup/backup
 import type { FileRecipients } from '../../cluster/backup/methods.ts';
 import { sealForOperator } from '../../cluster/backup/operator-copies.ts';
 import { siteKeyOf } from '../../cluster/keys/backup-keys.ts';
-import {
-  operatorKeyFile,
-  personalDirectory,
-  provideOperatorKey,
-  readOperatorKey,
-} from '../../cluster/operator/operator-key.ts';
+import { operatorKeyFile, personalDirectory } from '../../cluster/operator/key-directories.ts';
+import { provideOperatorKey, readOperatorKey } from '../../cluster/operator/operator-key.ts';
 import { deriveSecretKeys } from '../../peers/secret.ts';
 import { keysOfSite, readCandidates } from '../clusters/candidates.ts';
 import { localClusterBehind, remoteOf } from '../commands/reach-node.ts';

@@ -7,7 +7,8 @@ import type { AdminClient } from '../../admin/client.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { openAsOperator } from '../../cluster/backup/operator-copies.ts';
 import { type Repository, repositorySchema } from '../../cluster/backup/repository.ts';
-import { operatorDirectory, readOperatorKey } from '../../cluster/operator/operator-key.ts';
+import { operatorDirectory } from '../../cluster/operator/key-directories.ts';
+import { readOperatorKey } from '../../cluster/operator/operator-key.ts';
 import {
   normaliseRepository,
   parseDisk,

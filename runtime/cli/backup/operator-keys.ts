@@ -2,7 +2,7 @@
 
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
-import { operatorDirectories, operatorKeyFile } from '../../cluster/operator/operator-key.ts';
+import { operatorDirectories, operatorKeyFile } from '../../cluster/operator/key-directories.ts';
 import { listRunning } from '../clusters/running-clusters.ts';
 import type { Input } from '../words/command.ts';
 

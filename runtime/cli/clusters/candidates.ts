@@ -2,7 +2,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import { readTextIfPresent } from '../../base/files/durable.ts';
-import { operatorDirectories, personalDirectory } from '../../cluster/operator/operator-key.ts';
+import { operatorDirectories, personalDirectory } from '../../cluster/operator/key-directories.ts';
 import { usageError } from '../words/command-error.ts';
 import { listRunning, type RunningCluster } from './running-clusters.ts';
 

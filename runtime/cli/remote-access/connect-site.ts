@@ -9,9 +9,9 @@ import { mkdtempSync, readdirSync, rmdirSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { operatorDirectory } from '../../cluster/operator/key-directories.ts';
 import { KnownClusters } from '../../cluster/operator/known-clusters.ts';
 import { formatKubeconfig } from '../../cluster/operator/kubeconfig.ts';
-import { operatorDirectory } from '../../cluster/operator/operator-key.ts';
 import { openNode, type SessionOptions } from '../../cluster/operator/session.ts';
 import { listenersOf } from '../../components/remote-access/listeners.ts';
 import { askAccess } from '../operator-access.ts';

@@ -2,14 +2,8 @@ import { generateKeyPairSync } from 'node:crypto';
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
-import {
-  directoryOfOperators,
-  operatorDirectories,
-  operatorFingerprint,
-  personalDirectory,
-  provideOperatorKey,
-  readOperatorKey,
-} from './operator-key.ts';
+import { directoryOfOperators, operatorDirectories, personalDirectory } from './key-directories.ts';
+import { operatorFingerprint, provideOperatorKey, readOperatorKey } from './operator-key.ts';
 
 t.test('provideOperatorKey creates a private key once, and reads it afterwards', async (t) => {
   const directory = path.join(t.testdir({}), 'new/keys');

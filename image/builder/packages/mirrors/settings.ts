@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { createInterface } from 'node:readline/promises';
-import { personalDirectory } from '../../../../runtime/cluster/operator/operator-key.ts';
+import { personalDirectory } from '../../../../runtime/cluster/operator/key-directories.ts';
 import { BuildError } from '../../../base/build-error.ts';
 import { findSudoUsersFile } from '../../../base/process/sudo-user.ts';
 import type { ArchiveName } from '../package.ts';
