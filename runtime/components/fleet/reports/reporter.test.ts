@@ -73,6 +73,25 @@ t.test('Reporter tells a twin from a restore, and from a replayed report', async
   t.equal(stored().twin, null);
 });
 
+t.test('the blank machines of a replacement are no twin while they follow the restored one', async (t) => {
+  const { machine, stored } = await stage(t);
+  const problemsOf = (code: string): Partial<Report> => ({
+    problems: [{ kind: 'StatusWarning', code, severity: 'critical', title: '', advice: '' }],
+  });
+  const [blank, restored] = [machine({ clusterId: 'a' }), machine({ clusterId: 'b' })];
+  await blank(0, problemsOf('RestoringSite'));
+  await restored(1);
+  for (const [fields, twin] of [
+    [problemsOf('RestoringSite'), null],
+    [{ hasQuorum: false }, null],
+    [problemsOf('AwaitsRestore'), 'a'],
+  ] as const) {
+    await blank(16, fields);
+    await restored(1);
+    t.has(stored(), { clusterId: 'b', twin });
+  }
+});
+
 t.test('Reporter lets an isolated machine report only if no majority does', async (t) => {
   const { machine, stored } = await stage(t);
   const [majority, alone] = [machine(), machine({ reporter: 'node-3', hasQuorum: false })];

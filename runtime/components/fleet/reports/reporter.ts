@@ -21,6 +21,8 @@ export class Reporter {
   readonly #pace: Pace;
   #digest = '';
   #requests = '';
+  /** The ID of the last cluster that has reported a restore. */
+  #restoring = '';
   #twin: { readonly id: string; readonly until: number } | null = null;
 
   constructor(clock: Clock, intervalSeconds: () => number) {
@@ -70,11 +72,19 @@ export class Reporter {
     if (
       previous !== null &&
       previous.clusterId !== clusterId &&
+      !this.#isLeaving(previous) &&
       previous.time >= (this.sent?.time ?? Infinity)
     ) {
       const seconds = twinIntervals * Math.max(intervalSeconds, previous.intervalSeconds);
       this.#twin = { id: previous.clusterId, until: now + seconds * 1_000 };
     }
     return this.#twin !== null && now < this.#twin.until ? this.#twin.id : null;
+  }
+
+  /** The other blank machines of a replacement report until they have followed the one that has restored. */
+  #isLeaving({ clusterId, problems, hasQuorum }: Report): boolean {
+    const isRestoring = problems.some(({ code }) => code === 'RestoringSite');
+    if (isRestoring) this.#restoring = clusterId;
+    return isRestoring || (!hasQuorum && clusterId === this.#restoring);
   }
 }
