@@ -29,8 +29,6 @@ const library = (name: string): string => `usr/lib/${hostArchitecture.multiarch}
 const filesOf: Readonly<Record<string, readonly string[]>> = {
   containerd: ['usr/bin/containerd', 'usr/bin/containerd-shim-runc-v2'],
   crun: ['usr/bin/crun'],
-  // crun refuses to run on machines with both versions of cgroups.
-  runc: ['usr/sbin/runc'],
   'busybox-static': ['usr/bin/busybox'],
   iproute2: ['usr/bin/ip'],
   nftables: ['usr/sbin/nft'],

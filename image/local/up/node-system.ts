@@ -1,7 +1,6 @@
 /** Makes the read-only files of local nodes: programs, container images, and the files from the recipe. */
 
 import { spawnSync } from 'node:child_process';
-import { existsSync } from 'node:fs';
 import { readFile, rename } from 'node:fs/promises';
 import path from 'node:path';
 import type { Cache } from '../../base/cache/cache.ts';
@@ -85,10 +84,8 @@ export async function placeNodeSystem(system: string, options: SystemOptions): P
 
 /** Changes the image's configuration of containerd, so that it works on any machine. */
 function adaptEngine(settings: string): string {
-  const runtime = existsSync('/sys/fs/cgroup/cgroup.controllers') ? '/usr/bin/crun' : '/usr/sbin/runc';
   return (
     settings
-      .replaceAll('/usr/bin/crun', runtime)
       .replace(/^ *sandbox_image = /m, `  restrict_oom_score_adj = ${!mayLowerOomScore()}\n$&`)
       // Syncing would flush the whole disk of this machine after each layer.
       .replace('image_pull_with_sync_fs = true', '')

@@ -3,7 +3,7 @@
  * The machine that runs the tests may have none of these.
  */
 import { execFileSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
 import { checkout } from '../../../image/base/checkout.ts';
@@ -32,11 +32,6 @@ const { plan } = await prepareCluster({
   isOffline: true,
   ports: [{ protocol: 'tcp', address: '127.0.0.1', port: 8080, nodePort: 80 }],
 });
-const engineSettings = path.join(directory, 'system/usr/lib/trivet/containerd.toml');
-writeFileSync(
-  engineSettings,
-  readFileSync(engineSettings, 'utf8').replaceAll('/usr/sbin/runc', '/usr/bin/crun'),
-);
 writeFileSync(
   path.join(lab.directory, 'start.mjs'),
   `import { checkMachine } from './image/local/up/check-machine.ts';

@@ -46,11 +46,12 @@ mount_cgroups() {
 	fi
 	mount -t tmpfs -o mode=755 cgroup sys/fs/cgroup
 	while IFS=: read -r _ controllers _; do
+		# Leave out the hierarchy of version 2, because crun refuses to run where both versions are mounted.
+		[ -n "$controllers" ] || continue
 		name=${controllers#name=}
-		mkdir "sys/fs/cgroup/${name:-unified}"
-		echo "/sys/fs/cgroup/${name:-unified}/cgroup.procs" >>etc/groups
+		mkdir "sys/fs/cgroup/$name"
+		echo "/sys/fs/cgroup/$name/cgroup.procs" >>etc/groups
 		case $controllers in
-		'') mount -t cgroup2 cgroup2 sys/fs/cgroup/unified ;;
 		name=*) mount -t cgroup -o "none,$controllers" cgroup "sys/fs/cgroup/$name" ;;
 		*) mount -t cgroup -o "$controllers" cgroup "sys/fs/cgroup/$name" ;;
 		esac
