@@ -33,7 +33,7 @@ const cwd = import.meta.dirname;
 const sources = [...globSync('source/**/*.c', { cwd }), defaults];
 execFileSync('gcc', [...flags.split(' '), ...sources, '-ljansson', '-o', native], { cwd });
 
-for (const name of ['cni', 'helper', 'copy-tree', 'floating', 'disk-guard']) {
+for (const name of ['cni', 'helper', 'copy-tree', 'floating', 'disk-guard', 'replicas']) {
   t.test(`${name}.test.ts passes without a report`, { skip: cannotChangeOwners, timeout }, async (t) => {
     const { status, stdout } = spawnSync(process.execPath, [path.join(cwd, `${name}.test.ts`)], {
       env: { ...process.env, TRIVET_NATIVE: native },

@@ -1,5 +1,5 @@
 /** Runs in a bare machine: writes to a new FILE and to `large` beside it, and prints the speeds as JSON. */
-import { fdatasyncSync, openSync, writeSync } from 'node:fs';
+import { fdatasyncSync, openSync, readFileSync, writeSync } from 'node:fs';
 import path from 'node:path';
 
 const large = openSync(path.join(process.argv[2] ?? '', '../large'), 'r+');
@@ -22,12 +22,26 @@ const synced = (start: number) =>
     fdatasyncSync(file);
   });
 
+/** Of both disks. (Documentation/block/stat.rst) */
+const countFlushes = () =>
+  ['ubda', 'ubdb']
+    .map((disk) => Number(readFileSync(`/sys/block/${disk}/stat`, 'utf8').trim().split(/ +/)[15]))
+    .reduce((sum, count) => sum + count);
+
+function appends(): Record<string, number> {
+  const before = countFlushes();
+  return {
+    'synced 4 KiB appends per second': synced(blocks * block.length),
+    'flushes for 100 of these': (100 * (countFlushes() - before)) / syncedWrites,
+  };
+}
+
 process.stdout.write(
   JSON.stringify({
     'sequential first writes, MiB/s': sequential(),
     'sequential overwrites, MiB/s': sequential(),
     'synced 4 KiB overwrites per second': synced(0),
-    'synced 4 KiB appends per second': synced(blocks * block.length),
+    ...appends(),
     '4 KiB writes over 3 GiB per second, one sync': perSecond(
       750,
       (index) => writeSync(large, block, 0, 4096, index * 2 ** 22),

@@ -38,18 +38,53 @@ bool run_drbd(json_t *request, struct problem *problem) {
   return fail(problem, EINVAL, "drbd: \"input\" must begin with drbdsetup or drbdmeta");
 }
 
+static uint32_t number_at(const unsigned char *bytes, int length) {
+  uint32_t number = 0;
+  while (length-- > 0) number = number << 8 | bytes[length];
+  return number;
+}
+
+/*
+ * The first write to a reserved block of a copy also commits the journal of the file system below, which costs a flush.
+ * Each synced write passes this journal twice, so its blocks are written once in advance. They get the bytes that they
+ * have, so an interruption changes nothing. (s_jnl_blocks in Documentation/filesystems/ext4)
+ */
+static bool rewrite_journal(const char *device, struct problem *problem) {
+  enum { extents_offset = 1292, extent_bytes = 12, max_extents = 4, blocks_at_once = 256 };
+  static _Alignas(block_bytes) unsigned char first[block_bytes], blocks[blocks_at_once * block_bytes];
+  const int file = open(device, O_RDWR | O_EXCL | O_DIRECT | O_CLOEXEC);
+  bool is_done = file >= 0 && pread(file, first, block_bytes, 0) == block_bytes;
+  const unsigned char *header = first + extents_offset;
+  const bool is_leaf = number_at(header, 2) == 0xf30a && number_at(header + 6, 2) == 0;
+  for (uint32_t index = 1; is_leaf && index <= number_at(header + 2, 2) && index <= max_extents; index += 1) {
+    const unsigned char *extent = header + index * extent_bytes;
+    off_t block = (off_t)number_at(extent + 6, 2) << 32 | number_at(extent + 8, 4);
+    for (const off_t end = block + number_at(extent + 4, 2); is_done && block < end; block += blocks_at_once) {
+      const ssize_t bytes = (end - block < blocks_at_once ? end - block : blocks_at_once) * block_bytes;
+      is_done = pread(file, blocks, (size_t)bytes, block * block_bytes) == bytes &&
+                pwrite(file, blocks, (size_t)bytes, block * block_bytes) == bytes;
+    }
+  }
+  if (!is_done) fail(problem, errno, "The journal of %s cannot be written: %s", device, strerror(errno));
+  close(file);
+  return is_done;
+}
+
 /* mke2fs writes the magic number last, so an interrupted run is repeated. */
 static bool format_if_blank(char *device, struct problem *problem) {
   unsigned char magic[2];
   int file = open(device, O_RDONLY | O_CLOEXEC);
   if (file < 0 || pread(file, magic, 2, magic_offset) != 2)
     return fail(problem, errno, "%s cannot be read: %s", device, strerror(errno));
+  /* From 2 GiB, mke2fs would choose up to 1 GiB, which a card writes for minutes. Less could be too small to grow. */
+  char *const journal = lseek(file, 0, SEEK_END) >= 2LL << 30 ? "-Jsize=32" : "-j";
   close(file);
   if (magic[0] != 0 || magic[1] != 0) return true;
   /* A discard would give the reserved blocks of the file back. */
   char *const arguments[] = {
-      "mke2fs", "-qF", "-text4", "-b4096", "-m0", "-Enodiscard,assume_storage_prezeroed=1", device, NULL};
-  return run_program(&(struct program){"mke2fs", {"/usr/sbin/mke2fs"}, arguments, true}, "", problem);
+      "mke2fs", "-qF", "-text4", "-b4096", "-m0", journal, "-Enodiscard,assume_storage_prezeroed=1", device, NULL};
+  return run_program(&(struct program){"mke2fs", {"/usr/sbin/mke2fs"}, arguments, true}, "", problem) &&
+         rewrite_journal(device, problem);
 }
 
 static void name_device(json_t *request, char device[static 32]) {
@@ -166,12 +201,6 @@ bool check_replica(json_t *request, struct problem *problem) {
   char *const arguments[] = {"e2fsck", "-f", repairs ? "-y" : "-n", device, NULL};
   const struct program e2fsck = {"e2fsck", {"/usr/sbin/e2fsck"}, arguments, true, 15, true};
   return run_program(&e2fsck, "", problem);
-}
-
-static uint32_t number_at(const unsigned char *bytes, int length) {
-  uint32_t number = 0;
-  while (length-- > 0) number = number << 8 | bytes[length];
-  return number;
 }
 
 /*
