@@ -30,7 +30,7 @@ For comparison, also measures a minimal Node.js server that stores nothing.
   --against FILE   compares with another executable of Trivet (may be compressed with zstd), in turns
   --upstream FILE  compares with this kube-apiserver, in turns
   --datastore NAME the datastore of --upstream: etcd (default), or k8s-dqlite or kine from the PATH
-  --only PATTERN   compares only the measurements with such a name, for example "rest|create|failover"
+  --only PATTERN   compares only the measurements with such a name, for example "rest|create|cold|failover"
   --token          authenticates with the token of a service account, not with a client certificate
   --http1          uses HTTP/1.1, with a connection for each open request or watch
   --quick          short rounds, for a rough impression

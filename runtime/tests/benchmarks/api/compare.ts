@@ -12,7 +12,7 @@ import { type ClientKind, prepareClient } from './client-kinds.ts';
 import { asCompared, type ComparedCluster, type ComparedClusters, type Role } from './compared-cluster.ts';
 import type { ComparedRow, Figures } from './comparison-table.ts';
 import type { DatastoreName } from './datastores.ts';
-import { type Load, loads, prepareLoads } from './loads.ts';
+import { coldLoads, coldMilliseconds, type Load, loads, prepareCreates, prepareLoads } from './loads.ts';
 import { measureFailover } from './measure-failover.ts';
 import { compareAtRest } from './measure-rest.ts';
 import { megabytesOf, processorUseOf } from './process-use.ts';
@@ -50,38 +50,74 @@ export function findPeer(kind: Peer['kind'], given: string): Peer {
   );
 }
 
-export async function compareWith({ kind, file }: Peer, options: CompareOptions): Promise<ComparedRow[]> {
-  const { size, datastore, directory, say } = options;
-  const started: ComparedCluster[] = [];
-  const adopt = async (cluster: ComparedCluster): Promise<ComparedCluster> => {
-    started.push(cluster);
-    await untilReady(cluster);
-    const settings = await prepareClient(cluster.targets[0] as ApiTarget, options.client);
-    return { ...cluster, targetWith: async (role) => ({ ...(await cluster.targetWith(role)), ...settings }) };
-  };
-  const agents = async (name: string, program: string | undefined): Promise<ComparedCluster> => {
-    const how = { program, settledMilliseconds: 3_000 };
-    return asCompared(await startAgents(size, path.join(directory, name), say, how));
-  };
-  try {
-    const ours = await adopt(await agents('own', undefined));
-    const client = ours.targets[0] as ApiTarget;
-    const theirs = await adopt(
-      kind === 'trivet'
-        ? await agents('other', unpack(file, directory))
-        : await startUpstream({
-            program: file,
-            datastore,
-            size,
-            directory: path.join(directory, 'other'),
-            client,
-            say,
-          }),
-    );
-    return await compareAll({ ours, theirs }, options);
-  } finally {
-    await Promise.all(started.map(({ stop }) => stop()));
+type Side = keyof ComparedClusters;
+/** Starts a new cluster, and resolves when it is ready and has rested for this time. */
+type Start = (side: Side, settledMilliseconds: number) => Promise<ComparedCluster>;
+
+export async function compareWith(peer: Peer, options: CompareOptions): Promise<ComparedRow[]> {
+  const start = prepareStarts(peer, options);
+  const rows: ComparedRow[] = [];
+  if (['rest', 'failover', ...loads.map(({ name }) => name)].some((name) => options.only.test(name))) {
+    await using started = new AsyncDisposableStack();
+    const ours = started.adopt(await start('ours', 3_000), ({ stop }) => stop());
+    const theirs = started.adopt(await start('theirs', 3_000), ({ stop }) => stop());
+    rows.push(...(await compareAll({ ours, theirs }, options)));
   }
+  for (const load of coldLoads.filter(({ name }) => options.only.test(name))) {
+    options.say(load.name);
+    rows.push(await compareCold(load, start, options));
+  }
+  return rows;
+}
+
+/** kube-apiserver accepts the operator of the last own cluster, so that one must be started first. */
+function prepareStarts({ kind, file }: Peer, options: CompareOptions): Start {
+  const { size, datastore, say } = options;
+  const other = kind === 'trivet' ? unpack(file, options.directory) : file;
+  let client: ApiTarget;
+  let count = 0;
+  const launch: Start = async (side, settledMilliseconds) => {
+    const directory = path.join(options.directory, `${side}-${++count}`);
+    if (side === 'theirs' && kind !== 'trivet')
+      return await startUpstream({ program: other, datastore, size, directory, client, say });
+    const program = side === 'ours' ? undefined : other;
+    const agents = await startAgents(size, directory, say, { program, settledMilliseconds });
+    client = agents.target;
+    return asCompared(agents);
+  };
+  return async (side, settledMilliseconds) => {
+    const cluster = await launch(side, settledMilliseconds);
+    try {
+      await untilReady(cluster);
+      const settings = await prepareClient(cluster.targets[0] as ApiTarget, options.client);
+      return {
+        ...cluster,
+        targetWith: async (role) => ({ ...(await cluster.targetWith(role)), ...settings }),
+      };
+    } catch (error) {
+      await cluster.stop();
+      throw error;
+    }
+  };
+}
+
+/** Each sample is from the first requests of a new cluster, which runs alone. */
+async function compareCold(load: Load, start: Start, { quick }: CompareOptions): Promise<ComparedRow> {
+  const sample = async (side: Side): Promise<Figures> => {
+    const cluster = await start(side, 0);
+    try {
+      await connected(cluster.targets[0] as ApiTarget, prepareCreates);
+      return await measure(load, 'leader', cluster, coldMilliseconds);
+    } finally {
+      await cluster.stop();
+    }
+  };
+  // This one does not count, because V8 compiles the client's code during it.
+  await sample('ours');
+  const samples = { ours: [] as Figures[], theirs: [] as Figures[] };
+  for (let round = 0; round < (quick ? 3 : 7); round += 1)
+    for (const side of ['theirs', 'ours'] as const) samples[side].push(await sample(side));
+  return { name: load.name, unit: load.unit, ours: medians(samples.ours), theirs: medians(samples.theirs) };
 }
 
 async function compareAll(clusters: ComparedClusters, options: CompareOptions): Promise<ComparedRow[]> {

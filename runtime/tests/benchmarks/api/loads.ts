@@ -45,9 +45,14 @@ export function createRequest(): Request {
   return write('POST', created, null);
 }
 
+export function prepareCreates(api: ApiConnection): Promise<unknown> {
+  return createNamespace(api, 'created');
+}
+
 /** Creates the objects that the loads read and change. */
 export async function prepareLoads(api: ApiConnection): Promise<void> {
-  for (const name of ['created', 'changed', 'listed']) await createNamespace(api, name);
+  await prepareCreates(api);
+  for (const name of ['changed', 'listed']) await createNamespace(api, name);
   await createAll(
     api,
     Array.from({ length: changedCount }, (_, i) => write('POST', changed, `c${i}`)),
@@ -106,3 +111,9 @@ export const loads: readonly Load[] = [
   list('all', 'app=bench'),
   { name: `change seen by ${watchers} watchers, p99`, unit: 'ms', measure: watchChanges },
 ];
+
+/** A real site is never busy for long, so its code is as cold as in these first seconds. */
+export const coldMilliseconds = 2_000;
+export const coldLoads: readonly Load[] = [1, 32].map((inFlight) =>
+  throughput('cold: the first 2 s of POST', inFlight, createRequest),
+);

@@ -68,7 +68,8 @@ export async function startAgents(
       const { nodes: members, revision } = await first.status();
       return members.length === size && revision > 0;
     });
-    say(`waiting ${settledMilliseconds / 1_000} s until the cluster has created its default objects`);
+    if (settledMilliseconds > 0)
+      say(`waiting ${settledMilliseconds / 1_000} s until the cluster has created its default objects`);
     await new Promise((resolve) => setTimeout(resolve, settledMilliseconds));
     const kubeconfig = await readKubeconfig(first, home);
     return { nodes, kubeconfig, target: targetOf(kubeconfig, first.apiPort), stop };
