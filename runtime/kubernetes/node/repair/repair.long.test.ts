@@ -110,7 +110,7 @@ t.test(
     /** Ends the processes that the engine has started, and clears its memory, as a power cut does. */
     const powerOff = () =>
       node.shell(`cd ${directory}; touch off; ${kill}
-      for id in $(ls /run/containerd/runc/k8s.io); do runc --root /run/containerd/runc/k8s.io delete -f $id || crun --root /run/containerd/runc/k8s.io delete -f $id; done
+      for id in $(ls /run/containerd/runc/k8s.io); do crun --root /run/containerd/runc/k8s.io delete -f $id; done
       for p in /proc/[0-9]*; do ! grep -qs containerd-shim $p/comm || kill -KILL \${p##*/}; done
       for place in $(grep -o "$PWD/state/[^ ]*" /proc/mounts); do umount -l $place; done
       /usr/bin/ip -all netns delete; rm -rf state/io.* /run/containerd

@@ -50,6 +50,8 @@ export function findPeer(kind: Peer['kind'], given: string): Peer {
   );
 }
 
+const namesWithLoad = ['failover', ...loads.map(({ name }) => name)];
+
 type Side = keyof ComparedClusters;
 /** Starts a new cluster, and resolves when it is ready and has rested for this time. */
 type Start = (side: Side, settledMilliseconds: number) => Promise<ComparedCluster>;
@@ -57,7 +59,7 @@ type Start = (side: Side, settledMilliseconds: number) => Promise<ComparedCluste
 export async function compareWith(peer: Peer, options: CompareOptions): Promise<ComparedRow[]> {
   const start = prepareStarts(peer, options);
   const rows: ComparedRow[] = [];
-  if (['rest', 'failover', ...loads.map(({ name }) => name)].some((name) => options.only.test(name))) {
+  if (['rest', ...namesWithLoad].some((name) => options.only.test(name))) {
     await using started = new AsyncDisposableStack();
     const ours = started.adopt(await start('ours', 3_000), ({ stop }) => stop());
     const theirs = started.adopt(await start('theirs', 3_000), ({ stop }) => stop());
@@ -127,6 +129,7 @@ async function compareAll(clusters: ComparedClusters, options: CompareOptions): 
     say('at rest');
     rows.push(...(await compareAtRest(clusters, quick)));
   }
+  if (!namesWithLoad.some((name) => only.test(name))) return rows;
   for (const { targets } of Object.values(clusters)) await connected(targets[0] as ApiTarget, prepareLoads);
   rows.push(...(await compareLoads(clusters, options)));
   if (size < 3 || !only.test('failover')) return rows;

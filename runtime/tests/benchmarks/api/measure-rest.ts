@@ -4,8 +4,11 @@ import type { ComparedClusters } from './compared-cluster.ts';
 import type { ComparedRow } from './comparison-table.ts';
 import { megabytesOf, processorUseOf, writtenBytesOf } from './process-use.ts';
 
-/** Within this time, both return the memory of their start, and move its writes out of their logs. */
-const settledMilliseconds = 300_000;
+/**
+ * Within this time, both return the memory of their start, and move its writes out of their logs. An agent
+ * without a container engine also stops checking every second whether it is ready, as a real node does at once.
+ */
+const settledMilliseconds = 610_000;
 const dayMilliseconds = 86_400_000;
 
 /** Measures both at the same time. Each figure is the average of a node. */

@@ -1,5 +1,5 @@
 /** Writes the configuration files of containerd and of the pod network. */
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 
 export interface ContainerdPaths {
@@ -9,9 +9,6 @@ export interface ContainerdPaths {
   /** The name of the pause image, whose container holds the namespaces of a pod. */
   readonly pauseImage: string;
 }
-
-/** Use runc on machines with both versions of cgroups, because crun refuses to run there. */
-const runtime = existsSync('/sys/fs/cgroup/cgroup.controllers') ? '/usr/bin/crun' : '/usr/sbin/runc';
 
 /** Writes all files. Returns the path of the configuration. */
 export function writeConfiguration(paths: ContainerdPaths): string {
@@ -53,7 +50,7 @@ ${imageTimeouts()}
       runtime_type = "io.containerd.runc.v2"
       pod_annotations = ["io.containerd.runc.v2.group"]
       [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.default.options]
-        BinaryName = "${runtime}"
+        BinaryName = "/usr/bin/crun"
 `;
 }
 
