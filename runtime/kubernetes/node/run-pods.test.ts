@@ -81,6 +81,6 @@ t.test('the agent runs pods with a real containerd', { skip: whyNoContainers() }
     await create('no-program', ['/none']);
     await untilReason('no-program', 'CrashLoopBackOff');
     await t.resolves(node.untilEvent(/configmap "later" not found/));
-    await t.resolves(node.untilEvent(/\/none.*no such file/));
+    await t.resolves(node.untilEvent(/\/none.*No such file/));
   });
 });

@@ -81,12 +81,12 @@ t.test('openCriClient works with a real containerd', { skip: whyNoContainers() }
   t.test('the errors for a missing program and a missing image say what is missing', async (t) => {
     const events = collectEvents(t, engine);
     const start = startPod(engine, 'no-program', { command: ['/missing'] });
-    await t.rejects(start, { code: 'unknown', message: /\/missing.*no such file/ });
+    await t.rejects(start, { code: 'unknown', message: /\/missing.*No such file/ });
     const { containers } = await client.listContainers({
       filter: { state: { state: cri.containerState.exited } },
     });
     const { status } = await client.containerStatus({ containerId: containers[0]!.id });
-    t.match(status, { exitCode: 128, reason: 'StartError', message: /no such file/ });
+    t.match(status, { exitCode: 128, reason: 'StartError', message: /No such file/ });
     await t.rejects(startPod(engine, 'no-image', { image: 'trivet.local/missing:1' }), { code: 'notFound' });
     t.equal((await client.imageStatus({ image: { image: 'trivet.local/missing:1' } })).image, null);
     t.equal(events.interruptions, 1);

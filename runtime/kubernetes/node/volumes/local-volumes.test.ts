@@ -77,7 +77,11 @@ t.test('the agent provides local volumes', { skip: whyNoContainers() }, async (t
     t.match(await node.output('reader', 'touch /v/g', using('disk', true)), 'Read-only');
     node.shell('mkdir /var/strict; mknod /var/block b 240 0');
     await createClaim('strict', { mountOptions: ['noexec,noatime', 'hard'] });
-    t.match(await node.output('strict', 'grep " /v " /proc/mounts', using('strict')), 'noexec,noatime');
+    await node.create('strict', ['sleep', '600'], using('strict'));
+    await node.untilPhase('strict', 'Running');
+    t.match(await node.inMain('strict', 'grep " /v " /proc/mounts'), 'noatime');
+    // crun drops noexec from the container's own mount (docs/differences.md).
+    t.match(node.shell('grep pv-strict /proc/mounts'), 'noexec,noatime');
     await node.untilEvent(/mountOptions hard have no effect/);
     await createClaim('block', { volumeMode: 'Block' });
     const main = { volumeDevices: [{ name: 'v', devicePath: '/dev/data' }] };
