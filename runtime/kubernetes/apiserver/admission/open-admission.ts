@@ -66,6 +66,7 @@ export interface AdmissionOptions {
 
 export function openAdmission(options: AdmissionOptions): Access['admission'] {
   const plugins = pluginsOf(options);
+  const validators = plugins.flatMap(({ validate }) => validate ?? []);
   return (user, annotate) => ({
     mutate: async (request) =>
       ((await mutateAll(plugins, { ...request, user, annotate })) ?? request.object) as ApiObject,
@@ -75,17 +76,19 @@ export function openAdmission(options: AdmissionOptions): Access['admission'] {
       // The request handlers call `mutate` only for CREATE and UPDATE. Call the mutating plugins here for
       // DELETE and CONNECT, because some of them, such as `namespaceLifecycle`, also refuse requests.
       if (operation === 'DELETE' || operation === 'CONNECT') await mutateAll(plugins, asked);
-      for (const { validate } of plugins) await validate?.(asked);
+      for (const validate of validators) await validate(asked);
     },
   });
 }
 
 async function mutateAll(plugins: readonly Plugin[], asked: Asked): Promise<ApiObject | null> {
-  let { object } = asked;
+  let changed = asked;
   for (const { mutate } of plugins) {
-    if (mutate !== undefined) object = await mutate({ ...asked, object });
+    if (mutate === undefined) continue;
+    const object = await mutate(changed);
+    if (object !== changed.object) changed = { ...changed, object };
   }
-  return object;
+  return changed.object;
 }
 
 function pluginsOf(options: AdmissionOptions): readonly Plugin[] {
