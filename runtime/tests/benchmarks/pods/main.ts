@@ -1,6 +1,7 @@
 /**
- * `npm run bench -- pods [--rounds N] [--only trivet|kubernetes]`: compares one node of Trivet with the
- * kubelet, kube-proxy and control plane on the PATH. The sides take turns, each on a new node.
+ * `npm run bench -- pods [--rounds N] [--only trivet|kubernetes] [--starts]`: compares one node of Trivet
+ * with the kubelet, kube-proxy and control plane on the PATH. The sides take turns, each on a new node.
+ * `--starts` measures only how fast pods start.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -17,9 +18,17 @@ type Side = keyof typeof starts;
 /** The figures of all rounds, by the name of their row. */
 type Results = Map<string, Record<Side, number[]>>;
 
-function readOptions(): { readonly rounds: number; readonly sides: readonly Side[] } {
-  const { rounds, only } = parseArgs({
-    options: { rounds: { type: 'string', default: '2' }, only: { type: 'string' } },
+function readOptions() {
+  const {
+    rounds,
+    only,
+    starts: onlyStarts,
+  } = parseArgs({
+    options: {
+      rounds: { type: 'string', default: '2' },
+      only: { type: 'string' },
+      starts: { type: 'boolean', default: false },
+    },
   }).values;
   if (!/^[1-9]$/.test(rounds)) throw new Error(`--rounds ${rounds}: it must be a whole number from 1 to 9`);
   const sides = (Object.keys(starts) as Side[]).filter((side) => side === (only ?? side));
@@ -29,10 +38,10 @@ function readOptions(): { readonly rounds: number; readonly sides: readonly Side
       `${missingPrograms().join(', ')} must be on the PATH. Install conda-forge's packages kubernetes-server and kubernetes-node, or use --only trivet`,
     );
   if (!canStartPrivateHosts()) throw new Error('local nodes need root: use sudo');
-  return { rounds: Number(rounds), sides };
+  return { rounds: Number(rounds), sides, onlyStarts };
 }
 
-async function measureSide(side: Side, results: Results): Promise<void> {
+async function measureSide(side: Side, results: Results, onlyStarts: boolean): Promise<void> {
   const directory = mkdtempSync(path.join(tmpdir(), 'trivet-bench-'));
   let hasFailed = false;
   const onFailure = (error: unknown): void => {
@@ -49,6 +58,7 @@ async function measureSide(side: Side, results: Results): Promise<void> {
         results.get(row)?.[side].push(value);
       },
       onFailure,
+      onlyStarts,
     );
   } catch (error) {
     onFailure(error);
@@ -76,10 +86,11 @@ function shown(value: number): string {
 
 let failureCode = 2;
 try {
-  const { rounds, sides } = readOptions();
+  const { rounds, sides, onlyStarts } = readOptions();
   failureCode = 1;
   const results: Results = new Map();
-  for (let round = 0; round < rounds; round += 1) for (const side of sides) await measureSide(side, results);
+  for (let round = 0; round < rounds; round += 1)
+    for (const side of sides) await measureSide(side, results, onlyStarts);
   process.stdout.write(formatTable(results));
 } catch (error) {
   process.stderr.write(`bench pods: ${messageOf(error)}\n`);

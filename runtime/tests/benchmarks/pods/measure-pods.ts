@@ -23,19 +23,24 @@ const streamBytes = 100_000_000;
 /** The kubelet would rotate a larger log away. */
 const logLines = 60_000;
 
-/** @param onFailure called for a failed measurement on which no later one depends */
+/**
+ * @param onFailure called for a failed measurement on which no later one depends
+ * @param onlyStarts ends after the start of many pods
+ */
 export async function measurePods(
   bench: BenchNode,
   record: Context['record'],
   onFailure: (error: unknown) => void,
+  onlyStarts: boolean,
 ): Promise<void> {
   using client = new PodClient(bench.target);
   const context = { bench, client, record };
   await client.run('first');
   record('first start until a pod is ready, s', (performance.now() - bench.startedMilliseconds) / 1000);
   await client.end('first');
-  await measureIdle(context, 'no pods', ['Kubernetes']);
+  await (onlyStarts ? pause(5_000) : measureIdle(context, 'no pods', ['Kubernetes']));
   await measureManyStarts(context);
+  if (onlyStarts) return;
   await measureIdle(context, `${manyPods} pods`, ['Kubernetes', 'engine']);
   await measureManyEnds(context);
   for (const measure of [measureSinglePods, measureStreams, measureProbes])
