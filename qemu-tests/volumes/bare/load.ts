@@ -22,7 +22,7 @@ const synced = (start: number) =>
     fdatasyncSync(file);
   });
 
-/** Of both disks. (Documentation/block/stat.rst) */
+/** Adds up both disks. (Documentation/block/stat.rst) */
 const countFlushes = () =>
   ['ubda', 'ubdb']
     .map((disk) => Number(readFileSync(`/sys/block/${disk}/stat`, 'utf8').trim().split(/ +/)[15]))

@@ -6,7 +6,8 @@ import { megabytesOf, processorUseOf, writtenBytesOf } from './process-use.ts';
 
 /**
  * Within this time, both return the memory of their start, and move its writes out of their logs. An agent
- * without a container engine also stops checking every second whether it is ready, as a real node does at once.
+ * without a container engine also stops checking every second whether it is ready. A real node stops as
+ * soon as it is.
  */
 const settledMilliseconds = 610_000;
 const dayMilliseconds = 86_400_000;
