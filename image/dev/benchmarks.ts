@@ -27,6 +27,11 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
     job: 'build',
     executable: ['--dynamic'],
   },
+  commands: {
+    measures: 'the commands that users wait for',
+    file: 'runtime/tests/benchmarks/commands/main.ts',
+    job: 'build',
+  },
   containers: {
     measures: 'containers on one virtual machine',
     file: 'qemu-tests/bench/containers.ts',

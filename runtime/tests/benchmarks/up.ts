@@ -2,7 +2,7 @@
  * `npm run bench -- up [ROUNDS]`: changes the tutorial's page, runs `trivet up` again, and measures the time
  * until a visitor gets the new page. Needs root.
  */
-import { mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -10,6 +10,7 @@ import { checkout } from '../../../image/base/checkout.ts';
 import type { UpReport } from '../../../image/cli/up.ts';
 import { Command } from '../../testing/command.ts';
 import { requestPage } from '../../testing/page-load.ts';
+import { commandSeconds } from './commands/trial.ts';
 
 const limitMilliseconds = 180_000;
 const rounds = Number(process.argv[2] ?? 3);
@@ -63,12 +64,6 @@ async function secondsUntilPage(port: number): Promise<number> {
     await pause(100);
   }
   return (performance.now() - startedAt) / 1000;
-}
-
-/** The processor time of the commands that have ended: `cutime` and `cstime` of proc(5). */
-function commandSeconds(): number {
-  const fields = readFileSync('/proc/self/stat', 'utf8').split(') ')[1]!.split(' ');
-  return (Number(fields[13]) + Number(fields[14])) / 100;
 }
 
 try {
