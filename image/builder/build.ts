@@ -3,6 +3,7 @@
  * files. The build runs none of the programs that it puts into the image, and needs no privileges.
  */
 
+import { chmod } from 'node:fs/promises';
 import path from 'node:path';
 import { type ExtraFormat, extraFormats } from '../../runtime/base/formats/names.ts';
 import { type ArchitectureName, architectureOf } from '../base/architecture.ts';
@@ -16,7 +17,7 @@ import type { Progress } from '../base/progress.ts';
 import { findPrevious, readPrevious } from './application/previous/read-previous.ts';
 import { describeRemovals } from './application/previous/removals.ts';
 import { resolveApplication } from './application/resolve-application.ts';
-import { buildExecutable, type Executable } from './binary/binary.ts';
+import { provideExecutable, type ShippedExecutable } from './binary/reuse-executable.ts';
 import type { Toolchain } from './binary/static/toolchain.ts';
 import type { BuildContext } from './context.ts';
 import { checkFormats } from './disk/plan-formats.ts';
@@ -119,10 +120,10 @@ export async function buildImage(options: BuildOptions): Promise<BuildReport | P
   checkFormats(chosenFormats, plan, parsed.recipe.sizes.disk);
   await sweepCache(cache);
   await using jobs = new SideJobs();
-  let compiling: Promise<Executable> | undefined;
-  const compile = (toolchain: Toolchain): Promise<Executable> => {
+  let compiling: Promise<ShippedExecutable> | undefined;
+  const compile = (toolchain: Toolchain): Promise<ShippedExecutable> => {
     compiling ??= jobs.add(
-      buildExecutable({
+      provideExecutable({
         checkout,
         architecture,
         version: plan.version,
@@ -147,6 +148,8 @@ export async function buildImage(options: BuildOptions): Promise<BuildReport | P
       (sizeBytes) => `${Math.round(sizeBytes / 1e6)} MB in ${exportDirectory}`,
     );
   await using work = await temporaryDirectory(cache, 'building');
+  // The root and its archives have the cluster's secret.
+  await chmod(work.directory, 0o700);
   const { sourceDateEpoch } = plan;
   const context: BuildContext = {
     ...inputs,

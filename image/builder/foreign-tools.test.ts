@@ -8,6 +8,7 @@ import t from 'tap';
 import { architectureOf } from '../base/architecture.ts';
 import { openCache } from '../base/cache/cache.ts';
 import { newDirectory, place } from '../base/file-tree/file-tree.ts';
+import { readDirectory } from '../base/file-tree/read-directory.ts';
 import { writeArchive } from '../base/file-tree/write-archive.ts';
 import { encodeCpio } from '../base/formats/cpio/cpio.ts';
 import { run } from '../base/process/run.ts';
@@ -19,7 +20,7 @@ import { openApt, updateLists } from './packages/apt.ts';
 import { fetchPackages } from './packages/fetch.ts';
 import { resolvePackages } from './packages/resolve.ts';
 import { unpackPackages } from './packages/unpack.ts';
-import { makeRootFileSystem } from './root/erofs.ts';
+import { makeRootFileSystem, withArchives } from './root/erofs.ts';
 import { developmentKeys } from './signing/development-keys.ts';
 import { signerOf } from './signing/signer.ts';
 import { targetOf } from './targets.ts';
@@ -55,7 +56,7 @@ t.test(
     const at = (name: string): string => path.join(directory, name);
     const root = await makeRootFileSystem({
       tools,
-      tree: at('tree'),
+      files: await readDirectory(at('tree')),
       outputDirectory: directory,
       uuid: '00112233-4455-8677-8899-aabbccddeeff',
       salt: '00'.repeat(32),
@@ -161,8 +162,10 @@ t.test('the root file system keeps owners, attributes and dates of files in cont
   await writeArchive(image, archive, Date.UTC(2030, 5) / 1000);
   const root = await makeRootFileSystem({
     tools,
-    tree: path.join(directory, 'tree'),
-    archives: [{ directory: 'usr/images/web', archive }],
+    files: withArchives(await readDirectory(path.join(directory, 'tree')), [
+      { directory: 'usr/images/web', archive },
+    ]),
+    reused: { cache: { directory }, layers: [['etc'], ['usr/images/web']] },
     outputDirectory: directory,
     uuid: '00112233-4455-8677-8899-aabbccddeeff',
     salt: '00'.repeat(32),

@@ -5,8 +5,9 @@ import path from 'node:path';
 import { biosTriesName, encodeNoTries } from '../../runtime/machine/updates/bios/bios-tries.ts';
 import { lackingAddonsLine } from '../../runtime/machine/updates/lacking-addons.ts';
 import { lackingDriversLines } from '../../runtime/machine/updates/require-compatible.ts';
+import { readDirectory } from '../base/file-tree/read-directory.ts';
 import { SideJobs } from '../base/process/side-jobs.ts';
-import type { Executable } from './binary/binary.ts';
+import type { ShippedExecutable } from './binary/reuse-executable.ts';
 import { buildBiosLoader } from './boot/bios/grub.ts';
 import { type BoardKernel, provideBoardKernel } from './boot/board-kernel.ts';
 import type { BootFile } from './boot/esp.ts';
@@ -26,13 +27,15 @@ import { describeImage } from './plan/image-description.ts';
 import { buildBase } from './root/base.ts';
 import { composeRoot } from './root/compose.ts';
 import { engineFile, packEngine } from './root/engine.ts';
-import { makeRootFileSystem, type RootFileSystem, verityBlockSize } from './root/erofs.ts';
+import { makeRootFileSystem, type RootFileSystem, verityBlockSize, withArchives } from './root/erofs.ts';
 import { identityOf } from './root/identity.ts';
+import type { LayerPaths } from './root/layers.ts';
 import { kernelFileOf } from './root/modules.ts';
+import { listTree } from './root/select.ts';
 
 export type ImageParts = Awaited<ReturnType<typeof makeParts>>;
 
-export async function makeParts(context: BuildContext, executable: Promise<Executable>) {
+export async function makeParts(context: BuildContext, executable: Promise<ShippedExecutable>) {
   const { plan, signer, lock, packageTree, tools, progress, workDirectory, warn } = context;
 
   // The stages of these jobs count only the time that the build waits for them.
@@ -77,21 +80,20 @@ export async function makeParts(context: BuildContext, executable: Promise<Execu
         licensesText: binary.notices.text,
       }),
     );
-    const programs = [binary.file, native.native];
-    const identity = await identityOf({ ...context, description, programs, base, images });
-    const root = await progress.stage('file system', () =>
-      makeRootFileSystem({
+    return await progress.stage('file system', async () => {
+      const files = withArchives(await readDirectory(tree), archivesOf(images));
+      const root = await makeRootFileSystem({
         tools,
-        tree,
-        archives: archivesOf(images),
+        files,
+        reused: { cache: context.cache, layers: await layersOf(context, base, images) },
         storedFiles: [engineFile],
         outputDirectory: workDirectory,
-        ...identity,
-      }),
-    );
-    return { images, root };
+        ...(await identityOf(plan, files)),
+      });
+      return { images, files, root };
+    });
   };
-  const { images, root, lackingDrivers } = await fitAddons(plan, addonImages, makeRoot, warn);
+  const { images, files, root, lackingDrivers } = await fitAddons(plan, addonImages, makeRoot, warn);
 
   const initrdDrivers = await progress.stage('initrd', () => initrd);
   const kernelFile = kernelFileOf(packageTree, modules.kernelVersion, 'vmlinuz');
@@ -114,9 +116,8 @@ export async function makeParts(context: BuildContext, executable: Promise<Execu
     });
     const uki = signer.signProgram('the kernel image', unsigned);
     await writeFile(ukiFile, uki);
-    const files = await bootFiles(context, boardKernel, uki, shim);
-    const { bootChain } = plan.target;
-    await buildEsp({ ...context, uki, files, bootChain, sizeBytes: plan.espBytes, output: espFile });
+    const esp = { uki, files: await bootFiles(context, boardKernel, uki, shim), output: espFile };
+    await buildEsp({ ...context, ...esp, bootChain: plan.target.bootChain, sizeBytes: plan.espBytes });
   });
   return {
     binary,
@@ -126,6 +127,8 @@ export async function makeParts(context: BuildContext, executable: Promise<Execu
     images,
     /** The tree of the root file system, from which `root` was made. */
     tree,
+    /** The files of `tree` and of the container images. */
+    files,
     root,
     kernelFile,
     initrdFile,
@@ -137,6 +140,26 @@ export async function makeParts(context: BuildContext, executable: Promise<Execu
     bios,
     shim,
   };
+}
+
+/** Lists the layers, the most stable first. The executable has the version, so each release changes it. */
+async function layersOf(
+  { plan, extraTree }: BuildContext,
+  base: string,
+  images: readonly MadeImage[],
+): Promise<readonly LayerPaths[]> {
+  const isOwn = ({ name }: MadeImage) => plan.images.some((one) => one.name === name && !one.pull);
+  const directoriesOf = (some: readonly MadeImage[]) => archivesOf(some).map(({ directory }) => directory);
+  const own = directoriesOf(images.filter(isOwn));
+  return [
+    await listTree(base),
+    extraTree === null ? [] : await listTree(extraTree),
+    ...directoriesOf(images.filter((image) => !isOwn(image))).map((directory) => [directory]),
+    ['usr/bin/trivet'],
+    // Most images have their packages in /usr, and their application elsewhere.
+    ...own.map((directory) => [`${directory}/usr`]),
+    ...own.map((directory) => [directory]),
+  ];
 }
 
 async function bootFiles(

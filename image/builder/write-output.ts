@@ -14,6 +14,7 @@ import { withoutCredentials } from '../../runtime/components/rollout/source-cred
 import { copiesName } from '../../runtime/machine/updates/copies/copy-format.ts';
 import { version as builderVersion } from '../base/checkout.ts';
 import { readDirectory } from '../base/file-tree/read-directory.ts';
+import { SideJobs } from '../base/process/side-jobs.ts';
 import { addSlotFile } from './boot/esp.ts';
 import { deviceTreeDirectory, deviceTreeFiles } from './boot/raspberry-pi.ts';
 import { raspberryPi5UpdateFiles } from './boot/raspberry-pi-5.ts';
@@ -21,7 +22,7 @@ import { archivesOf } from './containers/make-images.ts';
 import { listNodePackages } from './containers/node/list-packages.ts';
 import type { BuildContext } from './context.ts';
 import { writeBlockMap } from './disk/block-map.ts';
-import { compressImage } from './disk/compress.ts';
+import { compressImage, headCuts } from './disk/compress.ts';
 import { writeFormat } from './disk/formats.ts';
 import { type DiskLayout, layOutDisk } from './disk/partitions.ts';
 import { virtualSizeOf } from './disk/plan-formats.ts';
@@ -39,7 +40,7 @@ import type { BuildReport, OptionalFormat } from './report.ts';
 import { packedPrograms } from './root/engine.ts';
 import type { BillInput } from './sbom/components.ts';
 import { type PackageFacts, readPackageFacts } from './sbom/package-facts.ts';
-import { type FileRecord, recordFiles, recordImageFiles } from './sbom/provenance.ts';
+import { type ProvenanceOptions, recordFiles } from './sbom/provenance.ts';
 import { billNames, writeBills } from './sbom/write.ts';
 import { readOwnerSecrets } from './secrets/owner-secrets.ts';
 import { requireNoSecrets } from './secrets/require-no-secrets.ts';
@@ -69,8 +70,12 @@ export async function publishImage(options: PublishOptions): Promise<BuildReport
   const files = outputNames(plan, formats);
   const layout = layOutDisk({ ...plan, root: parts.root });
   await writeImage(options, files, layout);
-  await writeUpdateFile(options, files, layout);
-  const sha256 = await writeFormats(options, files, layout);
+  await using jobs = new SideJobs();
+  // This thread is free while others compress.
+  const rawDigest = jobs.add(sha256OfFile(path.join(out, files.raw)));
+  await writeCompressed(options, files, layout);
+  await writeUpdateFile(options, files);
+  const sha256 = await writeFormats(options, files, layout, await rawDigest);
   await writeDocuments(options, files, sha256);
   // SHA256SUMS lists neither itself nor the report, which contains the times of the build. So a rebuild gives
   // the same SHA256SUMS, and the original signature is valid for it.
@@ -97,49 +102,68 @@ export async function requireNoKeysInRoot(
 }
 
 async function writeImage(options: PublishOptions, files: Files, layout: DiskLayout): Promise<void> {
-  const { parts, cache, progress, outputDirectory: out } = options;
+  const { parts, progress, outputDirectory: out } = options;
   const { root, espFile } = parts;
   const raw = path.join(out, files.raw);
   const contents = { esp: espFile, 'root-a': root.dataFile, 'verity-a': root.hashFile };
   await progress.stage('disk', async () => {
-    await addCopies(options, layout);
+    await addCopies(options);
     await writeDisk(raw, layout, contents, parts.bios);
     await writeBlockMap(path.join(out, files.bmap), raw, layout, contents);
   });
+}
+
+async function writeCompressed(options: PublishOptions, files: Files, layout: DiskLayout): Promise<void> {
+  const {
+    parts: { root },
+    cache,
+    progress,
+    isQuick,
+    outputDirectory: out,
+  } = options;
+  const cuts = Object.entries({
+    esp: headCuts,
+    'root-a': rootCuts(root),
+    'verity-a': [root.hashBytes],
+  }).flatMap(([name, offsets]) => [0, ...offsets].map((offset) => offsetOf(layout, name) + offset));
   await progress.stage('compress', () =>
-    compressImage(cache, raw, path.join(out, files.zst), { isQuick: options.isQuick }),
+    compressImage(cache, path.join(out, files.raw), path.join(out, files.zst), { cuts, isQuick }),
   );
 }
 
-async function writeUpdateFile(options: PublishOptions, files: Files, layout: DiskLayout): Promise<void> {
-  const { updateSigner } = options;
+function rootCuts({ layerEnds, dataBytes }: ImageParts['root']): readonly number[] {
+  return [...headCuts, ...layerEnds, dataBytes].filter((offset) => offset <= dataBytes);
+}
+
+async function writeUpdateFile(options: PublishOptions, files: Files): Promise<void> {
+  const { signer, workDirectory } = options;
+  const { signFile: sign, updateKey } = options.updateSigner;
+  const hasSameCopies = sign === signer.signFile && updateKey === signer.updateKey;
+  const output = path.join(options.outputDirectory, files.update);
   await options.progress.stage('update', async () =>
-    writeUpdateWithCopies({
-      ...options,
-      output: path.join(options.outputDirectory, files.update),
-      ...(await describeSlot(options, layout)),
-      sign: updateSigner.signFile,
-      updateKey: updateSigner.updateKey,
-    }),
+    writeUpdateWithCopies(
+      { ...options, ...(await describeSlot(options)), output, sign, updateKey },
+      hasSameCopies ? path.join(workDirectory, copiesName) : undefined,
+    ),
   );
 }
 
 /** A machine that is flashed with this version can then pass it on, like one that has installed it. */
-async function addCopies(options: PublishOptions, layout: DiskLayout): Promise<void> {
+async function addCopies(options: PublishOptions): Promise<void> {
   const { tools, parts, signer, workDirectory } = options;
   const file = path.join(workDirectory, copiesName);
   const keys = { sign: signer.signFile, updateKey: signer.updateKey };
-  await writeCopies({ ...(await describeSlot(options, layout)), ...keys }, file);
+  await writeCopies({ ...(await describeSlot(options)), ...keys }, file);
   await addSlotFile(tools, parts.espFile, file);
 }
 
-async function describeSlot(options: PublishOptions, layout: DiskLayout) {
+async function describeSlot(options: PublishOptions) {
   const { name, version, architecture, target } = options.plan;
   const { root, ukiFile } = options.parts;
   const sources: readonly UpdateSource[] = [
-    { kind: 'root', file: root.dataFile, diskOffset: offsetOf(layout, 'root-a') },
-    { kind: 'verity', file: root.hashFile, diskOffset: offsetOf(layout, 'verity-a') },
-    { kind: 'kernel', file: ukiFile },
+    { kind: 'root', file: root.dataFile, cuts: rootCuts(root) },
+    { kind: 'verity', file: root.hashFile },
+    { kind: 'kernel', file: ukiFile, cuts: headCuts },
     ...(await slotFiles(options)),
   ];
   const { rootHash } = root;
@@ -150,11 +174,16 @@ async function describeSlot(options: PublishOptions, layout: DiskLayout) {
 }
 
 /** @returns the digests of the disk image in every format, and of its block map. */
-async function writeFormats(options: PublishOptions, files: Files, layout: DiskLayout): Promise<Digests> {
+async function writeFormats(
+  options: PublishOptions,
+  files: Files,
+  layout: DiskLayout,
+  sha256: string,
+): Promise<Digests> {
   const { plan, formats, progress } = options;
   const at = (name: string): string => path.join(options.outputDirectory, name);
   const raw = at(files.raw);
-  const source = { raw, sha256: await sha256OfFile(raw), sourceDateEpoch: plan.sourceDateEpoch };
+  const source = { raw, sha256, sourceDateEpoch: plan.sourceDateEpoch };
   for (const format of formats) {
     const output = at(files[format]!);
     await progress.stage(format, () =>
@@ -179,7 +208,7 @@ async function writeFormats(options: PublishOptions, files: Files, layout: DiskL
  * rebuilding the image.
  */
 async function writeDocuments(options: PublishOptions, files: Files, sha256: Digests): Promise<void> {
-  const { plan, parts, cache, lock, packageTree, extraTree, outputDirectory: out } = options;
+  const { parts, cache, lock, packageTree, extraTree, outputDirectory: out } = options;
   const at = (name: string): string => path.join(out, name);
   await options.progress.stage('bills', async () => {
     const packages = [
@@ -188,10 +217,7 @@ async function writeDocuments(options: PublishOptions, files: Files, sha256: Dig
         ? []
         : await readPackageFacts(cache, packagesBeyond(lock.extra, lock.base), extraTree)),
     ];
-    const recipeFiles = plan.files.map((file) => file.path);
-    const packed = packedPrograms(packageTree);
-    const records = await recordFiles({ tree: parts.tree, packages, recipeFiles, packed });
-    await writeBillsOf(options, parts, { sha256: sha256.raw, packages }, records);
+    await writeBillsOf(options, parts, { sha256: sha256.raw, packages, packed: packedPrograms(packageTree) });
   });
   await copyFile(parts.kernelFile, at(files.kernel));
   await copyFile(parts.initrdFile, at(files.initrd));
@@ -201,13 +227,13 @@ async function writeDocuments(options: PublishOptions, files: Files, sha256: Dig
 
 /**
  * Writes the bills of materials of an image or a package.
- * @param system its Debian packages, and `records` its files, without those of the container images
+ * @param parts `files` has at least the files of the container images
+ * @param system its Debian packages
  */
 export async function writeBillsOf(
   context: BuildContext,
-  { binary, images }: Pick<ImageParts, 'binary' | 'images'>,
-  system: Pick<BillInput, 'sha256' | 'packages'>,
-  records: readonly FileRecord[] = [],
+  { binary, images, files }: Pick<ImageParts, 'binary' | 'images' | 'files'>,
+  system: Pick<BillInput, 'sha256' | 'packages'> & Pick<ProvenanceOptions, 'packed'>,
 ): Promise<void> {
   const { plan } = context;
   const input = {
@@ -221,7 +247,13 @@ export async function writeBillsOf(
     notices: binary.notices.components,
     sourceDateEpoch: plan.sourceDateEpoch,
   };
-  await writeBills(context.outputDirectory, input, [...records, ...(await imageRecords(images))]);
+  const records = await recordFiles({
+    ...system,
+    files,
+    images: new Map(archivesOf(images).map(({ directory }, index) => [directory, images[index]!.reference])),
+    recipeFiles: plan.files.map((file) => file.path),
+  });
+  await writeBills(context.outputDirectory, input, records);
 }
 
 /** Writes the files with which the build can be repeated. */
@@ -251,13 +283,6 @@ async function readImageFacts({ cache, lock }: BuildContext, images: ImageParts[
     known.push(...own);
   }
   return facts;
-}
-
-async function imageRecords(images: ImageParts['images']): Promise<readonly FileRecord[]> {
-  const records: FileRecord[] = [];
-  for (const [index, { archive, directory }] of archivesOf(images).entries())
-    records.push(...(await recordImageFiles(archive, directory, images[index]!.reference)));
-  return records;
 }
 
 async function reportOf(options: PublishOptions, files: Files, sha256: Digests): Promise<BuildReport> {

@@ -2,6 +2,8 @@
  * Runs a command of the builder, which `builder-commands.ts` describes, or prints the help of all commands.
  */
 
+import { enableCompileCache } from 'node:module';
+import { setFlagsFromString } from 'node:v8';
 import { cac } from 'cac';
 import { messageOf } from '../../runtime/base/message-of.ts';
 import { tolerateMissingReader } from '../../runtime/base/missing-reader.ts';
@@ -18,8 +20,9 @@ import {
   withUsualWords,
 } from '../../runtime/cli/words/wrong-usage.ts';
 import { BuildError } from '../base/build-error.ts';
-import { openCache } from '../base/cache/cache.ts';
+import { cached, cacheKey, openCache } from '../base/cache/cache.ts';
 import { explainCacheFailure } from '../base/cache/explain-failure.ts';
+import { checkout } from '../base/checkout.ts';
 import { builderCommands } from './builder-commands.ts';
 import { needsExecutable } from './device.ts';
 import { refusalOn } from './linux-only.ts';
@@ -71,7 +74,16 @@ async function main(): Promise<void> {
   // The parser accepts the program's own option after every command. `fleet` refuses it with advice.
   if (cli.options.version && cli.matchedCommand.name !== 'fleet')
     process.stderr.write('trivet: warning: --version and -v have no effect after a command.\n');
+  // Otherwise V8 collects the whole heap after each 64 MiB of buffers, and commands go through gigabytes.
+  setFlagsFromString('--external-memory-accounted-in-global-limit');
+  await keepCompiledCode();
   await cli.runMatchedCommand();
+}
+
+/** Commands load their code only now. Without a usable cache, they just start more slowly. */
+async function keepCompiledCode(): Promise<void> {
+  const key = cacheKey([process.version, checkout]);
+  await cached(openCache(), 'compiled', key, async () => {}).then(enableCompileCache, () => {});
 }
 
 function fail(error: unknown): void {

@@ -11,7 +11,7 @@ import {
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import t from 'tap';
-import { type Cache, cached, cacheKey, openCache } from './cache.ts';
+import { type Cache, cached, cacheKey, dropOwnResults, openCache } from './cache.ts';
 import { markUsed } from './last-use.ts';
 import { sweepCache } from './sweep.ts';
 import { takeTurn } from './turn.ts';
@@ -33,6 +33,25 @@ t.test('cached makes a result only once', async (t) => {
   t.equal(first, second);
   t.equal(readFileSync(path.join(second, 'result'), 'utf8'), '1');
   t.not(await cached(cache, 'stage', cacheKey('b'), make), first);
+});
+
+t.test('dropOwnResults keeps what is recent, of another stage, or used by another process', async (t) => {
+  const cache = openCache({ XDG_CACHE_HOME: t.testdir() });
+  const use = (key: string, stage = 'edits') => cached(cache, stage, key, async () => {});
+  const useElsewhere = (result: string): void => utimesSync(result, 1000, 1000);
+  await use('old');
+  await use('old');
+  await use('recent');
+  const other = await use('old', 'other');
+  useElsewhere(await use('shared'));
+  useElsewhere(await use('shared earlier'));
+  await use('shared earlier');
+  await sleep(5);
+  const before = Date.now() - 1;
+  await use('recent');
+  await dropOwnResults(['edits'], before);
+  t.strictSame(readdirSync(path.join(cache.directory, 'edits')), ['recent', 'shared', 'shared earlier']);
+  t.ok(existsSync(other));
 });
 
 t.test('cached leaves no files after a failure', async (t) => {

@@ -18,6 +18,8 @@ export interface Cache {
 const keptPerStage = 12;
 /** Results that were used this recently are never deleted, because another build may be reading them. */
 const inUseMilliseconds = 60 * 60 * 1000;
+/** The results that this process has made and no other has used, with the times of their last use. */
+const ownResults = new Map<string, number | null>();
 
 /** Returns the user's cache: the directory `$XDG_CACHE_HOME/trivet`, or `~/.cache/trivet`. */
 export function openCache(environment: NodeJS.ProcessEnv = process.env): Cache {
@@ -49,11 +51,37 @@ export async function cached(
   await mkdir(stageDirectory, { recursive: true });
   {
     await using _turn = await takeTurnFor(finished);
-    if (await markUsed(finished)) return finished;
-    await makeResult(finished, make);
+    const usedAt = await lastUse(finished);
+    const isOwn = usedAt === null || usedAt === ownResults.get(finished);
+    const isMade = await markUsed(finished);
+    if (!isMade) await makeResult(finished, make);
+    if (isOwn) ownResults.set(finished, await lastUse(finished));
+    else ownResults.delete(finished);
+    if (isMade) return finished;
   }
-  for (const result of await leastRecentlyUsed(stageDirectory, keptPerStage)) await dropIfUnused(result);
+  for (const result of await leastRecentlyUsed(stageDirectory, keptPerStage))
+    await dropIf(result, (usedAt) => usedAt < Date.now() - inUseMilliseconds);
   return finished;
+}
+
+/** Keeps a result of `cached` for this build. Returns false if the cache no longer has it. */
+export async function useIfCached(result: string): Promise<boolean> {
+  if ((await lastUse(result)) === null) return false;
+  await using _turn = await takeTurnFor(result);
+  return await markUsed(result);
+}
+
+/**
+ * Deletes the results of these stages that only this process has used, and not since the time `before`. A
+ * command that builds again and again calls this, because an hour of its results could fill the disk.
+ */
+export async function dropOwnResults(stages: readonly string[], before: number): Promise<void> {
+  for (const [result, ownUse] of ownResults) {
+    if (!stages.includes(path.basename(path.dirname(result))) || ownUse === null || ownUse >= before)
+      continue;
+    await dropIf(result, (usedAt) => usedAt === ownUse);
+    ownResults.delete(result);
+  }
 }
 
 function takeTurnFor(result: string): Promise<AsyncDisposable> {
@@ -77,12 +105,12 @@ async function makeResult(finished: string, make: (directory: string) => Promise
   }
 }
 
-async function dropIfUnused(result: string): Promise<void> {
+async function dropIf(result: string, isUnused: (usedAt: number) => boolean): Promise<void> {
   const dropped = unfinishedPath(result);
   {
     await using _turn = await takeTurnFor(result);
     const usedAt = await lastUse(result);
-    if (usedAt === null || usedAt >= Date.now() - inUseMilliseconds) return;
+    if (usedAt === null || !isUnused(usedAt)) return;
     // Rename first, so that a build that is killed while it deletes leaves no incomplete result.
     await rename(result, dropped);
   }

@@ -58,6 +58,8 @@ export interface Executable {
   readonly application: string;
   /** The licences of all components of the executable. */
   readonly notices: Notices;
+  /** The files that the bundles were made from, as absolute paths. */
+  readonly sources: readonly string[];
 }
 
 /** Builds the static executable, and for comparison the same program with shared libraries, made by pkg. */
@@ -127,6 +129,7 @@ export async function buildExecutable(options: BinaryOptions): Promise<Executabl
     node: node.directory,
     application: path.join(directory, applicationFile),
     notices,
+    sources: bundles.files,
   };
 }
 

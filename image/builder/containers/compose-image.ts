@@ -1,7 +1,6 @@
 /** Adds the user's Node project, folders, files and settings to a base from Debian or from a registry. */
-import { createHash } from 'node:crypto';
 import path from 'node:path';
-import { contentBytes } from '../../base/file-tree/content.ts';
+import { digestOfContent } from '../../base/file-tree/digests.ts';
 import { type DirectoryNode, directoryAt, namesOf, walk } from '../../base/file-tree/file-tree.ts';
 import type { BuildContext } from '../context.ts';
 import { contentOf } from '../recipe/file-schema.ts';
@@ -50,9 +49,7 @@ export async function composeImage(
 async function dateByContent(root: DirectoryNode): Promise<void> {
   for (const { path: name, node } of walk(root)) {
     if (node.kind !== 'file' || node.modifiedAt !== undefined || name.includes('node_modules/')) continue;
-    const hash = createHash('sha256');
-    for await (const bytes of contentBytes(node.content)) hash.update(bytes);
-    node.modifiedAt = firstDate + hash.digest().readUIntBE(0, 3);
+    node.modifiedAt = firstDate + Number.parseInt((await digestOfContent(node.content)).slice(0, 6), 16);
   }
 }
 

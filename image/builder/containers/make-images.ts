@@ -52,6 +52,7 @@ export interface MadeImage {
 
 /** Part of the cache key. Increase it if a code change produces a different image from the same inputs. */
 const format = 5;
+export const imagesStage = 'images';
 
 /** Returns the built-in image and those of the recipe. */
 export async function makeImages(options: MakeImagesOptions): Promise<readonly MadeImage[]> {
@@ -114,7 +115,7 @@ export async function makeImage(
   read: (workDirectory: string) => Promise<ImageContent>,
 ): Promise<MadeImage> {
   const key = cacheKey({ format, reference, architecture: architecture.name, sourceDateEpoch, inputs });
-  const directory = await cached(cache, 'images', key, async (output) => {
+  const directory = await cached(cache, imagesStage, key, async (output) => {
     onStep?.(`Making the image ${reference}.`);
     const workDirectory = path.join(output, 'work');
     await mkdir(workDirectory);

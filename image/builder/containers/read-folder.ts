@@ -1,9 +1,10 @@
 /** Reads a folder of the user for a container image. Owners, dates and the umask do not reach the image. */
-import type { Stats } from 'node:fs';
-import { lstat, readdir, readlink } from 'node:fs/promises';
+import { lstatSync, type Stats } from 'node:fs';
+import { readdir, readlink } from 'node:fs/promises';
 import path from 'node:path';
 import { messageOf } from '../../../runtime/base/message-of.ts';
 import { BuildError } from '../../base/build-error.ts';
+import { digestOfContent } from '../../base/file-tree/digests.ts';
 import {
   type DirectoryNode,
   directoryAt,
@@ -14,7 +15,6 @@ import {
   type TreeNode,
   walk,
 } from '../../base/file-tree/file-tree.ts';
-import { sha256OfFile } from '../disk/write-disk.ts';
 import { isDependencyFolder, privateKindOf } from '../secrets/private-files.ts';
 import { type FolderFilter, filterOf, patternFor } from './node/ignore-patterns.ts';
 import { digestOf } from './write-image.ts';
@@ -59,7 +59,7 @@ export function placeTree(root: DirectoryNode, target: string, tree: DirectoryNo
 /** @throws BuildError if the folder cannot be read */
 export async function folderDigest(folder: string, exclude: readonly string[] = []): Promise<string> {
   try {
-    return await treeDigest(await readFolder(folder, folderFilter(folder, exclude)), folder);
+    return await treeDigest(await readFolder(folder, folderFilter(folder, exclude)));
   } catch (error) {
     throw new BuildError(
       'recipe',
@@ -68,11 +68,11 @@ export async function folderDigest(folder: string, exclude: readonly string[] = 
   }
 }
 
-/** @param tree the result of `readFolder` for `folder` */
-export async function treeDigest(tree: DirectoryNode, folder: string): Promise<string> {
+/** @param tree the result of `readFolder` */
+export async function treeDigest(tree: DirectoryNode): Promise<string> {
   const entries: unknown[] = [];
   for (const { path: name, node } of walk(tree)) {
-    const hash = node.kind === 'file' ? await sha256OfFile(path.join(folder, name)) : '';
+    const hash = node.kind === 'file' ? await digestOfContent(node.content) : '';
     entries.push([name, node.kind, node.ownership.mode, node.kind === 'link' ? node.target : hash]);
   }
   return digestOf(JSON.stringify(entries));
@@ -88,7 +88,7 @@ export async function readFolder(folder: string, filter?: FolderFilter, above = 
     // Git's files differ between clones, and may contain a login.
     if (name === '.git' || filter?.visits(relative) === false) continue;
     const file = path.join(folder, name);
-    const stats = await lstat(file);
+    const stats = lstatSync(file);
     const isKept = filter?.keeps(relative) ?? true;
     if (stats.isDirectory()) {
       const inner = await readFolder(file, filter, `${relative}/`);

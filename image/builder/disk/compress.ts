@@ -1,37 +1,41 @@
 /**
- * Compresses the disk image with zstd in frames of 4 MiB, which together form one valid zstd file. Frames are
- * cached by the digest of their content, so after a small change only few frames are compressed again.
+ * Compresses the disk image with zstd in frames of up to 4 MiB, which together form one valid zstd file.
+ * Frames are cached by the digest of their content, so after a small change only few frames are compressed
+ * again.
  */
 
-import { createHash } from 'node:crypto';
-import { mkdir, open, readFile, rm } from 'node:fs/promises';
+import { hash } from 'node:crypto';
+import { open } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
-import path from 'node:path';
 import { promisify } from 'node:util';
 import { constants, zstdCompress } from 'node:zlib';
 import type { Cache } from '../../base/cache/cache.ts';
-import { leastRecentlyUsed, markUsed } from '../../base/cache/last-use.ts';
-import { replaceFile } from '../../base/cache/replace-file.ts';
+import { CheckedFiles } from '../../base/cache/checked-files.ts';
 import { writeAtomically } from './write-atomically.ts';
+import { isZero } from './write-disk.ts';
 
 const compress = promisify(zstdCompress);
 
 const frameSize = 4 * 1024 * 1024;
-const levels = { release: 19, quick: 1 };
+const levels = { release: 19, probe: 3, quick: 1 };
+/** A frame that keeps this share of its size in the probe is compressed already, and stays as it is. */
+const incompressibleShare = 0.95;
+/** Cuts for the start of a file or partition, where each build changes a header. Small frames are quick. */
+export const headCuts: readonly number[] = Array.from({ length: 8 }, (_, index) => (index + 1) * 2 ** 19);
 /**
  * The number of frames to keep in the cache, enough for a few images. The least recently used are deleted
  * first.
  */
-const keptFrames = 512;
+const keptFrames = { files: 512, bytes: 2 * 2 ** 30 };
 /** The number of frames to compress at the same time. Each one takes about 100 MB of memory. */
-const concurrency = Math.min(4, availableParallelism());
+export const concurrency = Math.min(4, availableParallelism());
 
 export interface CompressOptions {
   /**
-   * The input's position in a disk image. The input is then cut at the same places as the image, so that
-   * input and image share the same cached frames.
+   * Offsets at which a frame must begin. They separate what changes from what stays, and let a partition
+   * share its cached frames with the disk image.
    */
-  readonly offset?: number | undefined;
+  readonly cuts?: readonly number[] | undefined;
   /** Use the lightest compression, which is quicker than the cache. */
   readonly isQuick?: boolean | undefined;
 }
@@ -41,21 +45,27 @@ export async function compressImage(
   cache: Cache,
   input: string,
   output: string,
-  { offset = 0, isQuick }: CompressOptions = {},
+  { cuts = [], isQuick }: CompressOptions = {},
 ): Promise<readonly number[]> {
-  const directory = path.join(cache.directory, 'frames');
-  await mkdir(directory, { recursive: true });
+  const frames = await CheckedFiles.open(cache, 'frames');
   await using source = await open(input);
   const sizes: number[] = [];
   await writeAtomically(output, async (target) => {
     const { size } = await source.stat();
     const pending: Promise<Uint8Array>[] = [];
+    const buffers = Array.from({ length: concurrency }, () => Buffer.allocUnsafe(Math.min(frameSize, size)));
     for (let at = 0; at < size || pending.length > 0;) {
       while (at < size && pending.length < concurrency) {
-        const piece = Buffer.alloc(frameSize - ((offset + at) % frameSize));
-        const { bytesRead } = await source.read(piece, 0, piece.length, at);
+        const length = Math.min(
+          frameSize,
+          size - at,
+          ...cuts.filter((cut) => cut > at).map((cut) => cut - at),
+        );
+        // The frame that had this buffer before is finished.
+        const piece = buffers[(sizes.length + pending.length) % concurrency]!;
+        const { bytesRead } = await source.read(piece, 0, length, at);
         const content = piece.subarray(0, bytesRead);
-        const frame = isQuick ? compressWith(levels.quick, content) : frameOf(directory, content);
+        const frame = isQuick ? compressWith(levels.quick, content) : frameOf(frames, content);
         // Prevents an unhandled rejection if this frame fails before it is awaited.
         frame.catch(() => {});
         pending.push(frame);
@@ -66,20 +76,20 @@ export async function compressImage(
       sizes.push(frame.length);
     }
   });
-  for (const file of await leastRecentlyUsed(directory, keptFrames)) await rm(file, { force: true });
+  await frames.trim(keptFrames);
   return sizes;
 }
 
-async function frameOf(directory: string, content: Uint8Array): Promise<Uint8Array> {
-  const digest = createHash('sha256').update(content).digest('hex');
-  const file = path.join(directory, `${digest}-${levels.release}-${process.versions.zstd}-sized.zst`);
-  const known = await readFile(file).catch(() => null);
-  if (known !== null) {
-    await markUsed(file);
-    return known;
-  }
-  const frame = await compressWith(levels.release, content);
-  await replaceFile(file, frame);
+async function frameOf(frames: CheckedFiles, content: Buffer): Promise<Uint8Array> {
+  // More than half of a disk is empty.
+  const digest = isZero(content) ? `zeros-${content.length}` : hash('sha256', content);
+  const name = `${digest}-${levels.release}-${levels.probe}-${process.versions.zstd}`;
+  const known = await frames.readWhole(name);
+  if (known !== null) return known;
+  const probe = await compressWith(levels.probe, content);
+  const isFinal = probe.length >= content.length * incompressibleShare;
+  const frame = isFinal ? probe : await compressWith(levels.release, content);
+  await frames.write(name, [frame]);
   return frame;
 }
 

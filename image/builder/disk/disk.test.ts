@@ -152,6 +152,15 @@ t.test('compressImage deletes old frames while another build writes and deletes 
   );
 });
 
+t.test('compressImage compresses a frame again that is damaged in the cache', async (t) => {
+  const directory = t.testdir({ raw: Buffer.alloc(mebibyte, 'some text ') });
+  const at = (name: string): string => path.join(directory, name);
+  await compressImage({ directory }, at('raw'), at('first.zst'));
+  for (const name of readdirSync(at('frames'))) truncateSync(at(`frames/${name}`), 20);
+  await compressImage({ directory }, at('raw'), at('second.zst'));
+  t.ok(readFileSync(at('second.zst')).equals(readFileSync(at('first.zst'))));
+});
+
 t.test('every frame of compressImage states its size, as Raspberry Pi Imager needs', async (t) => {
   const directory = t.testdir({ raw: Buffer.alloc(5 * mebibyte) });
   const output = path.join(directory, 'raw.zst');

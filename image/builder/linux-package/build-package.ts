@@ -7,15 +7,18 @@ import { appendFile, mkdir, rm, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { encodeTrailer } from '../../../runtime/machine/updates/package-file.ts';
-import { type Executable, placeBinary } from '../binary/binary.ts';
+import { newDirectory } from '../../base/file-tree/file-tree.ts';
+import { placeBinary } from '../binary/binary.ts';
+import type { ShippedExecutable } from '../binary/reuse-executable.ts';
 import { makeAddonImages } from '../containers/addon-images.ts';
-import { makeImages } from '../containers/make-images.ts';
+import { archivesOf, makeImages } from '../containers/make-images.ts';
 import type { BuildContext } from '../context.ts';
 import { signSums, sumsName } from '../disk/sums.ts';
 import { sha256OfFile } from '../disk/write-disk.ts';
 import { buildNative } from '../native/build.ts';
 import { describeImage } from '../plan/image-description.ts';
 import type { BuildReport } from '../report.ts';
+import { withArchives } from '../root/erofs.ts';
 import { readPackageFacts } from '../sbom/package-facts.ts';
 import { billNames } from '../sbom/write.ts';
 import { describeRoot, fileSlotSources } from '../updates/file-slot.ts';
@@ -38,7 +41,7 @@ export interface PackageReport
 
 export async function buildPackage(
   options: BuildContext,
-  compiling: Promise<Executable>,
+  compiling: Promise<ShippedExecutable>,
 ): Promise<PackageReport> {
   const { plan, signer, cache, lock, packageTree, progress, workDirectory, outputDirectory } = options;
   const { fileName } = plan;
@@ -83,7 +86,9 @@ export async function buildPackage(
   });
   await progress.stage('bills', async () => {
     const packages = await readPackageFacts(cache, lock.base, packageTree);
-    await writeBillsOf(options, { binary, images }, { sha256: await sha256OfFile(at(named.run)), packages });
+    const files = withArchives(newDirectory(), archivesOf(images));
+    const sha256 = await sha256OfFile(at(named.run));
+    await writeBillsOf(options, { binary, images, files }, { sha256, packages, packed: [] });
   });
   await writeSources(options, named, { node: binary.nodeVersion, kernel: 'none' });
   await signSums(outputDirectory, Object.values(named), {}, signer);

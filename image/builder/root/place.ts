@@ -1,12 +1,17 @@
-/** Puts files into a tree with the modes that images use, independent of the builder's umask. */
-import { chmod, copyFile, link, lstat, mkdir, readlink, rm, symlink, writeFile } from 'node:fs/promises';
+/**
+ * Puts files into a tree with the modes that images use, independent of the builder's umask. The calls that
+ * every file needs are synchronous, because a round trip to the thread pool takes longer than they do.
+ */
+import { linkSync, lstatSync, mkdirSync, rmSync } from 'node:fs';
+import { chmod, copyFile, readlink, rm, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { orNull } from '../../../runtime/base/or-null.ts';
 import { listTree } from './select.ts';
 
 /** Creates a directory and its parents with mode 0755. `mode` applies only to the directory itself. */
 export async function placeDirectory(tree: string, relative: string, mode = 0o755): Promise<void> {
   const directory = path.join(tree, relative);
-  const first = await mkdir(directory, { recursive: true });
+  const first = mkdirSync(directory, { recursive: true });
   for (let made = directory; first !== undefined && made.length >= first.length; made = path.dirname(made)) {
     await chmod(made, 0o755);
   }
@@ -44,20 +49,14 @@ export async function placeCopy(
   options: { readonly shared?: boolean } = {},
 ): Promise<void> {
   const target = path.join(tree, relative);
-  const status = await lstat(source);
+  const status = lstatSync(source);
   if (status.isSymbolicLink()) {
     await placeLink(tree, relative, await readlink(source));
     return;
   }
   await placeDirectory(tree, path.dirname(relative));
-  await rm(target, { force: true });
-  const isLinked =
-    options.shared === true &&
-    (await link(source, target).then(
-      () => true,
-      () => false,
-    ));
-  if (isLinked) return;
+  rmSync(target, { force: true });
+  if (options.shared && orNull(() => linkSync(source, target)) !== null) return;
   await copyFile(source, target);
   await chmod(target, status.mode & 0o111 ? 0o755 : 0o644);
 }

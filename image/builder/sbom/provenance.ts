@@ -1,11 +1,9 @@
 /** Records where every file of an image's root file system comes from: `NAME.files.json`. */
-import { createHash } from 'node:crypto';
-import { lstat, readlink } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import path from 'node:path';
-import { applyArchive } from '../../base/file-tree/apply-archive.ts';
-import { contentBytes, sizeOf } from '../../base/file-tree/content.ts';
-import { newDirectory, walk } from '../../base/file-tree/file-tree.ts';
-import { sha256OfFile } from '../disk/write-disk.ts';
+import { sizeOf } from '../../base/file-tree/content.ts';
+import { digestOfContent } from '../../base/file-tree/digests.ts';
+import { type DirectoryNode, ownedByRoot, type TreeNode, walk } from '../../base/file-tree/file-tree.ts';
 import { ownFileDirectories } from '../root/base.ts';
 import type { PackedProgram } from '../root/engine.ts';
 import { listTree } from '../root/select.ts';
@@ -37,7 +35,9 @@ export interface FileRecord {
 }
 
 export interface ProvenanceOptions {
-  readonly tree: string;
+  readonly files: DirectoryNode;
+  /** The references of the container images, by the directories in `files` that have their files. */
+  readonly images: ReadonlyMap<string, string>;
   readonly packages: readonly PackageFacts[];
   /** Absolute paths of the files that the recipe adds. */
   readonly recipeFiles: readonly string[];
@@ -55,55 +55,22 @@ const rewritten = new Set(['etc/passwd', 'etc/group', 'etc/shadow']);
 /** Records all files and links of the tree, and the packed programs, sorted by path. */
 export async function recordFiles(options: ProvenanceOptions): Promise<readonly FileRecord[]> {
   const originOf = await originTable(options);
-  const placed = [
-    ...(await listTree(options.tree)).map((file) => {
-      return { file, source: path.join(options.tree, file), origin: originOf(file) };
-    }),
-    ...options.packed.map(({ program, mountedAt, source }) => {
-      return { file: mountedAt, source, origin: originOf(program) };
-    }),
-  ];
-  placed.sort((a, b) => (a.file < b.file ? -1 : 1));
-  const records: FileRecord[] = [];
-  for (const { file, source, origin } of placed) {
-    const status = await lstat(source);
-    const shared = { path: `/${file}`, mode: `0${(status.mode & 0o7777).toString(8)}`, origin };
-    if (status.isSymbolicLink()) {
-      records.push({ ...shared, type: 'link', sizeBytes: 0, target: await readlink(source) });
-    } else {
-      records.push({ ...shared, type: 'file', sizeBytes: status.size, sha256: await sha256OfFile(source) });
-    }
+  const placed = Array.from(walk(options.files), (one) => ({ ...one, origin: originOf(one.path) }));
+  for (const { program, mountedAt, source } of options.packed) {
+    const { mode, size } = await stat(source);
+    const content = { file: source, offset: 0, sizeBytes: size };
+    const node: TreeNode = { kind: 'file', ownership: ownedByRoot(mode & 0o7777), content };
+    placed.push({ path: mountedAt, node, origin: originOf(program) });
   }
-  return records;
-}
-
-/**
- * Records the files and links of a container image in the root file system.
- * @param layer the archive with the image's files.
- * @param directory the directory in the root that has these files.
- */
-export async function recordImageFiles(
-  layer: string,
-  directory: string,
-  reference: string,
-): Promise<readonly FileRecord[]> {
-  const root = newDirectory();
-  applyArchive(root, layer, { keepsDirectoryLinks: false });
+  placed.sort((a, b) => (a.path < b.path ? -1 : 1));
   const records: FileRecord[] = [];
-  for (const { path: name, node } of walk(root)) {
-    if (node.kind === 'directory' || node.kind === 'pipe') continue;
-    const shared = {
-      path: `/${directory}/${name.toWellFormed()}`,
-      mode: `0${node.ownership.mode.toString(8)}`,
-      origin: { kind: 'container image', reference },
-    } as const;
-    if (node.kind === 'link') {
+  for (const { path: name, node, origin } of placed) {
+    const shared = { path: `/${name.toWellFormed()}`, mode: `0${node.ownership.mode.toString(8)}`, origin };
+    if (node.kind === 'link')
       records.push({ ...shared, type: 'link', sizeBytes: 0, target: node.target.toWellFormed() });
-      continue;
-    }
-    const hash = createHash('sha256');
-    for await (const piece of contentBytes(node.content)) hash.update(piece);
-    records.push({ ...shared, type: 'file', sizeBytes: sizeOf(node.content), sha256: hash.digest('hex') });
+    if (node.kind !== 'file') continue;
+    const sha256 = await digestOfContent(node.content);
+    records.push({ ...shared, type: 'file', sizeBytes: sizeOf(node.content), sha256 });
   }
   return records;
 }
@@ -118,7 +85,10 @@ async function originTable(options: ProvenanceOptions): Promise<(file: string) =
     for (const file of await listTree(directory)) own.add(path.join(target, file));
   }
   const recipe = new Set(options.recipeFiles.map((file) => file.slice(1)));
+  const images = [...options.images].map(([directory, reference]) => [`${directory}/`, reference] as const);
   return (file) => {
+    const [, reference] = images.find(([start]) => file.startsWith(start)) ?? [];
+    if (reference !== undefined) return { kind: 'container image', reference };
     if (recipe.has(file)) return { kind: 'recipe' };
     if (file === executable) return { kind: 'npm bundle' };
     if (own.has(file)) return { kind: rewritten.has(file) ? 'generated' : 'trivet' };

@@ -4,6 +4,7 @@
  */
 import path from 'node:path';
 import t from 'tap';
+import { readDirectory } from '../../base/file-tree/read-directory.ts';
 import { type BillInput, makeBill } from './components.ts';
 import { licenseOfCopyright } from './copyright-file.ts';
 import { formatCycloneDx } from './cyclonedx.ts';
@@ -154,12 +155,14 @@ t.test('recordFiles names the origin of every file', async (t) => {
     etc: { passwd: 'root\n', motd: 'hello\n', 'machine-id': '', hosts: 'localhost\n' },
     usr: { bin: { trivet: 'program' }, lib: { 'libc.so.6': 'library', 'x.ko': 'module' } },
     lib: t.fixture('symlink', 'usr/lib'),
+    web: { page: 'hello\n' },
   });
   const packages = [{ ...facts, paths: [...facts.paths, 'usr/lib/x.ko.xz', 'usr/bin/engine'] }];
   const packed = [
     { program: 'usr/bin/engine', mountedAt: 'usr/engine', source: path.join(tree, 'usr/bin/trivet') },
   ];
-  const records = await recordFiles({ tree, packages, recipeFiles: ['/etc/motd'], packed });
+  const [files, images] = [await readDirectory(tree), new Map([['web', 'trivet.local/web:1']])];
+  const records = await recordFiles({ files, images, packages, recipeFiles: ['/etc/motd'], packed });
   t.same(
     records.map(({ path: file, origin }) => [file, origin.kind]),
     [
@@ -172,9 +175,10 @@ t.test('recordFiles names the origin of every file', async (t) => {
       ['/usr/engine', 'debian'],
       ['/usr/lib/libc.so.6', 'debian'],
       ['/usr/lib/x.ko', 'debian'],
+      ['/web/page', 'container image'],
     ],
   );
-  t.match(records.at(-1)?.origin, { package: 'libc6', version: '2.41-12+deb13u1' });
+  t.match(records.at(-2)?.origin, { package: 'libc6', version: '2.41-12+deb13u1' });
   t.match(records[4], { type: 'link', target: 'usr/lib' });
   t.equal(records[2]?.sha256, '5891b5b522d5df086d0ff0b110fbd9d21bb4fc7163af34d08286a2e846f6be03');
 });

@@ -2,7 +2,7 @@
 import type { ParsedManifest } from '../../../runtime/components/manifests/read/parse/parse-manifests.ts';
 import { objectAt } from '../../../runtime/kubernetes/api/objects/read-path.ts';
 import { BuildError } from '../../base/build-error.ts';
-import { contentBytes } from '../../base/file-tree/content.ts';
+import { passingBytes } from '../../base/file-tree/content.ts';
 import { type Content, type DirectoryNode, walk } from '../../base/file-tree/file-tree.ts';
 import type { ByteSearch } from './byte-search.ts';
 
@@ -20,7 +20,7 @@ export async function requireNoSecrets(
   what: string,
 ): Promise<void> {
   const found =
-    'kind' in result ? await findInTree(search, result) : await findInStream(search, contentBytes(result));
+    'kind' in result ? await findInTree(search, result) : await findInStream(search, passingBytes(result));
   if (found !== undefined) throw refusal(what, found);
 }
 
@@ -50,7 +50,7 @@ export function requireNoSecretsInObjects(search: SecretSearch, manifests: Itera
 /** Returns the name of the secret, with the path of its file in the tree. */
 export async function findInTree(search: SecretSearch, tree: DirectoryNode): Promise<string | undefined> {
   for (const { path, node } of walk(tree)) {
-    const found = node.kind === 'file' ? await findInStream(search, contentBytes(node.content)) : undefined;
+    const found = node.kind === 'file' ? await findInStream(search, passingBytes(node.content)) : undefined;
     if (found !== undefined) return `${found} in /${path}`;
   }
   return undefined;

@@ -10,19 +10,28 @@ export type Survey = Readonly<Record<PrivateKind | 'key' | 'link', readonly stri
 
 /** @param visits gets a path relative to the folder, and says whether it is shipped at all */
 export function surveyFolder(folder: string, visits: (name: string) => boolean = () => true): Survey {
-  const found = { trivet: [], login: [], key: [], link: [] } as Record<keyof Survey, string[]>;
+  const found = { trivet: [], login: [], link: [] } as Record<PrivateKind | 'link', string[]>;
+  const others: string[] = [];
+  let key: string[] | undefined;
   const search = (above: string): void => {
     for (const entry of entriesOf(path.join(folder, above))) {
       const [name, file] = [above + entry.name, path.join(folder, above, entry.name)];
       if (!visits(name)) continue;
       const kind = entry.isSymbolicLink() ? 'link' : privateKindOf(file);
       if (kind !== null) found[kind].push(file);
-      else if (!entry.isDirectory()) found.key.push(...(keysIn(file).length > 0 ? [file] : []));
+      else if (!entry.isDirectory()) others.push(file);
       else if (!isDependencyFolder(entry.name)) search(`${name}/`);
     }
   };
   if (!isDependencyFolder(path.basename(folder))) search('');
-  return found;
+  return {
+    ...found,
+    // Only this list needs the content of all files.
+    get key() {
+      key ??= others.filter((file) => keysIn(file).length > 0);
+      return key;
+    },
+  };
 }
 
 export function keysIn(file: string): readonly string[] {

@@ -3,7 +3,7 @@
  * this class finds the range of old bytes that is the best dictionary for zstd. That range can be at a
  * different offset from the piece, because adding a file shifts all later files.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { type FileHandle, open } from 'node:fs/promises';
 import { maxRangeBytes } from '../../../runtime/machine/updates/patch-format.ts';
 import { pieces } from '../disk/write-disk.ts';
@@ -113,7 +113,7 @@ function blocksOf(content: Uint8Array): { readonly offset: number; readonly dige
   const blocks = [];
   for (let offset = 0; offset + blockBytes <= content.length; offset += blockBytes) {
     const block = content.subarray(offset, offset + blockBytes);
-    blocks.push({ offset, digest: createHash('sha1').update(block).digest('base64') });
+    blocks.push({ offset, digest: hash('sha1', block, 'base64') });
   }
   return blocks;
 }

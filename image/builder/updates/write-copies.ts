@@ -8,53 +8,80 @@ import {
   copyFrame,
   copyFrameBytes,
   encodeCopies,
-  type SignedCopy,
 } from '../../../runtime/machine/updates/copies/copy-format.ts';
+import { encryptFrame } from '../../../runtime/machine/updates/encryption.ts';
 import type { UpdatePart } from '../../../runtime/machine/updates/format.ts';
 import { inBlocks } from '../../../runtime/machine/updates/slot-writer.ts';
-import { signedHead, type UpdateOptions, type UpdateSource, writeUpdate } from './write-update.ts';
+import {
+  partOfSource,
+  signedHead,
+  type UpdateOptions,
+  type UpdateSource,
+  writeUpdate,
+} from './write-update.ts';
 
 type CopyOptions = Pick<UpdateOptions, 'manifest' | 'sources' | 'sign' | 'updateKey'>;
 
-/** Writes an update that also brings the signed heads, so that its machines can pass the version on. */
-export async function writeUpdateWithCopies(options: UpdateOptions): Promise<void> {
-  const file = path.join(options.workDirectory, copiesName);
-  await writeCopies(options, file);
+/**
+ * Writes an update that also brings the signed heads, so that its machines can pass the version on.
+ * @param copies the file that `writeCopies` has written with the same options, if there is one
+ */
+export async function writeUpdateWithCopies(options: UpdateOptions, copies?: string): Promise<void> {
+  const file = copies ?? path.join(options.workDirectory, copiesName);
+  if (copies === undefined) await writeCopies(options, file);
   await writeUpdate({ ...options, sources: [...options.sources, { kind: 'file', path: copiesName, file }] });
 }
 
-/** There is always a plain copy, for machines that lack the update key. */
+/** There is always a plain copy, for machines that lack the update key. Each pass serves all copies. */
 export async function writeCopies(options: CopyOptions, output: string): Promise<void> {
-  const copies: SignedCopy[] = [];
-  for (const updateKey of new Set([options.updateKey, undefined]))
-    copies.push(await signCopy({ ...options, updateKey }));
-  await writeFile(output, encodeCopies(copies));
+  const keys = [...new Set([options.updateKey, undefined])];
+  const described: UpdatePart[][] = [];
+  for (const source of options.sources) described.push(await describePart(source, keys));
+  const copies = await Promise.all(
+    keys.map(async (updateKey, index) => {
+      const parts = described.map((forms) => forms[index]!);
+      const head = await signedHead({ ...options, updateKey }, parts);
+      return { updateKey, head, whole: createHash('sha256').update(head) };
+    }),
+  );
+  for (const { file } of options.sources)
+    for await (const content of framesOf(file)) {
+      const frame = copyFrame(content, undefined);
+      for (const { updateKey, whole } of copies) whole.update(encryptFrame(updateKey, frame));
+    }
+  const signed = copies.map(({ head, whole }) => ({
+    sha256: whole.digest('hex'),
+    head: head.toString('base64'),
+  }));
+  await writeFile(output, encodeCopies(signed));
 }
 
-async function signCopy(options: CopyOptions): Promise<SignedCopy> {
-  const { sources, updateKey } = options;
-  const parts: UpdatePart[] = [];
-  for (const source of sources) parts.push(await describePart(source, updateKey));
-  const head = await signedHead(options, parts);
-  const whole = createHash('sha256').update(head);
-  for (const { file } of sources)
-    for await (const content of framesOf(file)) whole.update(copyFrame(content, updateKey));
-  return { sha256: whole.digest('hex'), head: head.toString('base64') };
-}
-
-async function describePart(source: UpdateSource, updateKey: string | undefined): Promise<UpdatePart> {
-  const [plain, stored, frames] = [createHash('sha256'), createHash('sha256'), [] as number[]];
+/** Returns a description for each key. */
+async function describePart(
+  source: UpdateSource,
+  keys: readonly (string | undefined)[],
+): Promise<UpdatePart[]> {
+  const plain = createHash('sha256');
+  const forms = keys.map((updateKey) => ({
+    updateKey,
+    stored: createHash('sha256'),
+    frames: [] as number[],
+  }));
   let sizeBytes = 0;
   for await (const content of framesOf(source.file)) {
-    const frame = copyFrame(content, updateKey);
     plain.update(content);
-    stored.update(frame);
-    frames.push(frame.length);
     sizeBytes += content.length;
+    const frame = copyFrame(content, undefined);
+    for (const { updateKey, stored, frames } of forms) {
+      const bytes = encryptFrame(updateKey, frame);
+      stored.update(bytes);
+      frames.push(bytes.length);
+    }
   }
-  const common = { sizeBytes, sha256: plain.digest('hex'), frames, storedSha256: stored.digest('hex') };
-  if (source.kind !== 'file') return { kind: source.kind, ...common };
-  return { kind: 'file', path: source.path ?? path.basename(source.file), ...common };
+  const sha256 = plain.digest('hex');
+  return forms.map(({ stored, frames }) =>
+    partOfSource(source, { sizeBytes, sha256, frames, storedSha256: stored.digest('hex') }),
+  );
 }
 
 /** A frame's content is valid until the next one is requested. */

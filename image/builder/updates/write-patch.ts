@@ -5,8 +5,9 @@
  */
 
 import { createHash } from 'node:crypto';
-import { open, stat, writeFile } from 'node:fs/promises';
+import { chmod, open, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { constants, zstdCompress } from 'node:zlib';
@@ -26,9 +27,10 @@ import type { UpdateFile } from '../../../runtime/machine/updates/update-file.ts
 import { BuildError } from '../../base/build-error.ts';
 import type { Cache } from '../../base/cache/cache.ts';
 import { temporaryDirectory } from '../../base/cache/temporary.ts';
+import { concurrency } from '../disk/compress.ts';
 import { writeAtomically } from '../disk/write-atomically.ts';
 import { pieces } from '../disk/write-disk.ts';
-import { OldPart } from './old-part.ts';
+import { OldPart, type OldRange } from './old-part.ts';
 
 const compress = promisify(zstdCompress);
 const level = 19;
@@ -55,6 +57,8 @@ export async function writePatch(options: PatchOptions) {
   const [from, to] = [options.from.withKey(updateKey), options.to.withKey(updateKey)];
   requireNewer(from.manifest, to.manifest);
   await using work = await temporaryDirectory(options.cache, 'patching');
+  // The old version is decrypted here.
+  await chmod(work.directory, 0o700);
   const storedFile = path.join(work.directory, 'pieces');
   const { parts, storedSha256 } = await storePieces(options, storedFile, path.join(work.directory, 'old'));
   const { version: fromVersion, rootHash: fromRootHash } = from.manifest;
@@ -103,24 +107,45 @@ async function storePieces(
     const isHashTree = part.kind === 'verity' && computesTree;
     const content = isHashTree ? firstBlock(to.content(part)) : to.content(part);
     const described: PatchPiece[] = [];
-    let at = 0;
-    for await (const piece of inBlocks(content, pieceBytes)) {
-      const range = await old.rangeFor(piece, at);
-      const frame = range.bytes.equals(piece)
-        ? Buffer.alloc(0)
-        : encryptFrame(patchKey, await compressPiece(piece, range.bytes));
+    for await (const { range, compressed } of compressPieces(content, old)) {
+      const frame = compressed === null ? Buffer.alloc(0) : encryptFrame(patchKey, compressed);
       described.push({
         storedBytes: frame.length,
         oldOffset: range.offset,
-        oldBytes: range.bytes.length,
+        oldBytes: range.sizeBytes,
       });
       hash.update(frame);
       await stored.writeFile(frame);
-      at += piece.length;
     }
     parts.push({ pieces: described, isHashTree });
   }
   return { parts, storedSha256: hash.digest('hex') };
+}
+
+interface CompressedPiece {
+  readonly range: { readonly offset: number; readonly sizeBytes: number };
+  /** Null if the range equals the piece. */
+  readonly compressed: Buffer | null;
+}
+
+/** Compresses several pieces at the same time, and yields them in their order. */
+function compressPieces(content: AsyncIterable<Uint8Array>, old: OldPart): AsyncIterable<CompressedPiece> {
+  async function* withRanges() {
+    let at = 0;
+    for await (const piece of inBlocks(content, pieceBytes)) {
+      const range = await old.rangeFor(piece, at);
+      // `inBlocks` reuses its buffer.
+      yield { ...range, changed: range.bytes.equals(piece) ? null : Buffer.from(piece) };
+      at += piece.length;
+    }
+  }
+  return Readable.from(withRanges()).map(
+    async ({ offset, bytes, changed }: OldRange & { changed: Buffer | null }) => ({
+      range: { offset, sizeBytes: bytes.length },
+      compressed: changed && (await compressPiece(changed, bytes)),
+    }),
+    { concurrency, highWaterMark: 256 },
+  );
 }
 
 /** Yields the same part of the old version; nothing if that version has no such part. */

@@ -31,7 +31,7 @@ t.test('writeUpdate writes a file that devices can read, with the same bytes eac
   for (const [name, bytes] of Object.entries(contents)) writeFileSync(path.join(directory, name), bytes);
   const file = (name: string): string => path.join(directory, name);
   const sources: readonly UpdateSource[] = [
-    { kind: 'root', file: file('root'), diskOffset: 97 * mebibyte },
+    { kind: 'root', file: file('root'), cuts: [3 * mebibyte] },
     { kind: 'verity', file: file('verity') },
     { kind: 'kernel', file: file('kernel') },
     { kind: 'file', path: 'broadcom/board.dtb', file: file('board.dtb') },
@@ -73,7 +73,7 @@ t.test('writeUpdate writes a file that devices can read, with the same bytes eac
   t.same(
     parts.map(({ frames }) => frames.length),
     [3, 1, 2, 1],
-    'frames end at multiples of 4 MiB in the disk image, so the first frame of the root has only 3 MiB',
+    'frames have at most 4 MiB, and end at a cut',
   );
   const update = await UpdateFile.open(file('one'), keys.publicKeyPem);
   t.teardown(() => update.close());

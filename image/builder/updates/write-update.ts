@@ -22,11 +22,8 @@ export interface UpdateSource {
   /** Only for the kind `file`: the path in the slot's folder on the boot partition. */
   readonly path?: string;
   readonly file: string;
-  /**
-   * The part's offset in the disk image. The part is split into frames at the same places as the disk image,
-   * so that the cached frames of the disk image are used again.
-   */
-  readonly diskOffset?: number;
+  /** See `compressImage`. With the cuts that the part has in the disk image, its frames are in the cache. */
+  readonly cuts?: readonly number[];
 }
 
 export interface UpdateOptions extends Pick<BuildContext, 'cache' | 'workDirectory'> {
@@ -46,7 +43,7 @@ export async function writeUpdate(options: UpdateOptions): Promise<void> {
   for (const [index, source] of options.sources.entries()) {
     const compressed = path.join(options.workDirectory, `part-${index}.zst`);
     const sizes = await compressImage(options.cache, source.file, compressed, {
-      offset: source.diskOffset,
+      cuts: source.cuts,
       isQuick: options.isQuick,
     });
     const { file, frames } = await encryptPart(compressed, sizes, updateKey);
@@ -97,12 +94,18 @@ async function describePart(
   storedFile: string,
   frames: readonly number[],
 ): Promise<UpdatePart> {
-  const common = {
+  return partOfSource(source, {
     sizeBytes: (await stat(source.file)).size,
     sha256: await sha256OfFile(source.file),
     frames: [...frames],
     storedSha256: await sha256OfFile(storedFile),
-  };
+  });
+}
+
+export function partOfSource(
+  source: UpdateSource,
+  common: Pick<UpdatePart, 'sizeBytes' | 'sha256' | 'frames' | 'storedSha256'>,
+): UpdatePart {
   if (source.kind !== 'file') return { kind: source.kind, ...common };
   return { kind: 'file', path: source.path ?? path.basename(source.file), ...common };
 }

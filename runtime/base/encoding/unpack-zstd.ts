@@ -6,6 +6,8 @@ export const zstdMagicBytes = 4;
 const frameMagic = 0xfd2fb528;
 /** Frames with metadata begin with this number. Its lowest four bits can have any value. */
 const skippableMagic = 0x184d2a50;
+/** Each piece costs a round trip to the thread pool, and the default is only 16 KiB. */
+const chunkSize = 256 * 1024;
 
 export function isZstd(start: Buffer): boolean {
   if (start.length < zstdMagicBytes) return false;
@@ -16,7 +18,7 @@ export function isZstd(start: Buffer): boolean {
 export async function* unpackZstd(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
   try {
     // An error of either stream reaches the reader of the result, so the callback has nothing to do.
-    yield* pipeline(chunks, createZstdDecompress({ rejectGarbageAfterEnd: true }), () => {});
+    yield* pipeline(chunks, createZstdDecompress({ rejectGarbageAfterEnd: true, chunkSize }), () => {});
   } catch (error) {
     const { code = '' } = error as NodeJS.ErrnoException;
     const isDamage = ['Z_BUF_ERROR', 'ERR_TRAILING_JUNK_AFTER_STREAM_END'].includes(code);

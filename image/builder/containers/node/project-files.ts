@@ -78,7 +78,7 @@ export function readIgnoreFile(file: string): readonly string[] {
 /** @throws BuildError if the folder cannot be read */
 export async function projectDigest(folder: string, exclude?: readonly string[]): Promise<string> {
   try {
-    return await treeDigest(await readProjectFiles(folder, exclude), folder);
+    return await treeDigest(await readProjectFiles(folder, exclude));
   } catch (error) {
     throw new BuildError(
       'recipe',

@@ -37,7 +37,7 @@ async function inputsOfBuild(build: BuildSource, project: Project): Promise<unkn
 
 async function digestOf(folder: string, ignored: readonly string[]): Promise<string> {
   try {
-    return await treeDigest(await readFolder(folder, filterOf(ignored)), folder);
+    return await treeDigest(await readFolder(folder, filterOf(ignored)));
   } catch (error) {
     throw new BuildError(
       'recipe',

@@ -5,6 +5,9 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { watch } from 'chokidar';
 import { messageOf } from '../../../../runtime/base/message-of.ts';
+import { dropOwnResults } from '../../../base/cache/cache.ts';
+import { imagesStage } from '../../../builder/containers/make-images.ts';
+import { builtStage } from '../../../builder/containers/oci-layout.ts';
 import type { ClusterApi } from '../cluster-api.ts';
 import { isWatched, planChanges, rootsOf, type ServiceChange, type Triggers } from './plan-changes.ts';
 import { readTriggers } from './read-triggers.ts';
@@ -31,7 +34,7 @@ export async function watchRecipe(options: WatchOptions, first: Triggers): Promi
   let triggers = first;
   let files = await openWatcher(triggers, changed, say);
   say('Watching for changes. Ctrl-C ends this, and leaves the cluster running.');
-  for (let followedAt = 0; ;) {
+  for (let followedAt = 0, previousStart = 0; ;) {
     const { size } = changed;
     await sleep(quietMilliseconds);
     if (size === 0 && performance.now() > followedAt + followMilliseconds) {
@@ -49,9 +52,13 @@ export async function watchRecipe(options: WatchOptions, first: Triggers): Promi
       if (JSON.stringify(next) !== JSON.stringify(triggers)) files = await openWatcher(next, changed, say);
       triggers = next;
       if (files !== before) await before.close();
+      const startedAt = Date.now();
       await options.apply();
       synced.forget();
       say(`Applied after ${secondsSince(began)} s.`);
+      // The images of the previous version stay, so that an edit is undone quickly.
+      await dropOwnResults([builtStage, imagesStage], previousStart);
+      previousStart = startedAt;
     } catch (error) {
       say(`${messageOf(error)}\nThe next change is tried again.`);
     }

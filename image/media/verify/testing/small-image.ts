@@ -8,6 +8,7 @@ import path from 'node:path';
 import type { Partition } from '../../../../runtime/base/formats/gpt/gpt.ts';
 import { architectureOf } from '../../../base/architecture.ts';
 import type { Cache } from '../../../base/cache/cache.ts';
+import { readDirectory } from '../../../base/file-tree/read-directory.ts';
 import { buildEsp } from '../../../builder/boot/esp.ts';
 import { uefiFiles } from '../../../builder/boot/uefi.ts';
 import { buildUki } from '../../../builder/boot/uki.ts';
@@ -55,7 +56,7 @@ export async function makeSmallImage(cache: Cache, directory: string, signer: Si
   await writeFile(at('tree/noise'), noise);
   const root = await makeRootFileSystem({
     tools,
-    tree: at('tree'),
+    files: await readDirectory(at('tree')),
     outputDirectory: work,
     uuid: '00112233-4455-8677-8899-aabbccddeeff',
     salt: '00'.repeat(32),
