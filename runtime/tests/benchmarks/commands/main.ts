@@ -22,6 +22,10 @@ group "image" twice for each checkout, because the first run also fills the cach
   --help              prints this text
 `;
 
+// The running scenario ends as after a failure, so that it removes its cluster and its files.
+const stopped = new AbortController();
+for (const name of ['SIGINT', 'SIGTERM']) process.once(name, () => stopped.abort(new Error('Stopped.')));
+
 async function main(): Promise<void> {
   const { values } = parseArgs({
     options: {
@@ -81,7 +85,10 @@ async function runTrial(
     trivet,
     directory,
     scale,
-    time: async (row, words, expected) => record(row, await timeCommand(trivet, words, expected)),
+    time: async (row, words, expected) => {
+      stopped.signal.throwIfAborted();
+      record(row, await timeCommand(trivet, words, expected));
+    },
   });
 }
 

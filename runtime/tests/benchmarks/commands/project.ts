@@ -6,7 +6,7 @@ import type { Trial } from './trial.ts';
 
 export interface ProjectSize {
   readonly services: number;
-  /** The files of the container image, with 16 kB on average. The first service copies them to its volume. */
+  /** The files of the container image, with 16 kB on average. They also fill the first service's volume. */
   readonly files: number;
 }
 
@@ -50,15 +50,12 @@ images:
 }
 
 function serviceOf(index: number): string {
-  const first = `    volumes: [data:/data]
-    command: [/usr/bin/busybox, sh, -c, "busybox cp -r /var/www /data && exec busybox httpd -f -p 8080"]
-`;
   return `  web-${index}:
     image: trivet.local/web:1
     restart: always
     stop_grace_period: 1s
     expose: [8080]
     environment: { NUMBER: "${index}", FIRST: "http://web-0:8080" }
-    healthcheck: { test: [CMD, /usr/bin/busybox, nc, -z, 127.0.0.1, "8080"], start_period: 1m, start_interval: 1s }
-${index === 0 ? first : ''}`;
+    healthcheck: { test: [CMD, /usr/bin/busybox, wget, -qO-, "http://127.0.0.1:8080"] }
+${index === 0 ? '    volumes: [data:/var/www]\n' : ''}`;
 }

@@ -45,14 +45,19 @@ async function buildAndShip(trial: Trial): Promise<void> {
 async function runAndRestore(trial: Trial): Promise<void> {
   const { scale, time, trivet } = trial;
   await writeProject(trial, { services: 3 * scale, files: 1000 * scale });
+  const ready = `default/web-${3 * scale - 1}  ready`;
   try {
-    await time('up', 'up shop.yaml --offline --wait 300', 'web-0');
+    await time('up', 'up shop.yaml --offline --wait 120', ready);
     await time('status', 'status', 'leader');
     await time('backup', 'backup monday.backup --strict', 'complete');
     await time('volumes snapshot', 'volumes snapshot default/data --name monday', 'monday');
-    await time('restore --claim', 'restore monday.backup --claim default/data --confirm shop', 'is restored');
+    await time(
+      'restore --claim',
+      'restore monday.backup --claim default/data --confirm local',
+      'is restored',
+    );
     writeVersion(trial, '1.0');
-    await time('up, a changed page', 'up shop.yaml --wait 300', 'web-0');
+    await time('up, a changed page', 'up shop.yaml --wait 120', ready);
   } finally {
     await trivet.output('down --all');
   }
