@@ -45,42 +45,44 @@ export async function compressImage(
   cache: Cache,
   input: string,
   output: string,
-  { cuts = [], isQuick }: CompressOptions = {},
+  options: CompressOptions = {},
 ): Promise<readonly number[]> {
-  const frames = await CheckedFiles.open(cache, 'frames');
-  await using source = await open(input);
   const sizes: number[] = [];
   await writeAtomically(output, async (target) => {
-    const { size } = await source.stat();
-    const pending: Promise<Uint8Array>[] = [];
-    const buffers = Array.from({ length: concurrency }, () => Buffer.allocUnsafe(Math.min(frameSize, size)));
-    for (let at = 0; at < size || pending.length > 0;) {
-      while (at < size && pending.length < concurrency) {
-        const length = Math.min(
-          frameSize,
-          size - at,
-          ...cuts.filter((cut) => cut > at).map((cut) => cut - at),
-        );
-        // The frame that had this buffer before is finished.
-        const piece = buffers[(sizes.length + pending.length) % concurrency]!;
-        const { bytesRead } = await source.read(piece, 0, length, at);
-        const content = piece.subarray(0, bytesRead);
-        const frame = isQuick ? compressWith(levels.quick, content) : frameOf(frames, content);
-        // Prevents an unhandled rejection if this frame fails before it is awaited.
-        frame.catch(() => {});
-        pending.push(frame);
-        at += bytesRead;
-      }
-      const frame = await pending.shift()!;
+    for await (const frame of compressedFrames(cache, input, options)) {
       await target.writeFile(frame);
       sizes.push(frame.length);
     }
   });
-  await frames.trim(keptFrames);
   return sizes;
 }
 
-async function frameOf(frames: CheckedFiles, content: Buffer): Promise<Uint8Array> {
+export async function* compressedFrames(
+  cache: Cache,
+  input: string,
+  { cuts = [], isQuick }: CompressOptions,
+): AsyncGenerator<Buffer> {
+  const frames = await CheckedFiles.open(cache, 'frames');
+  await using source = await open(input);
+  const { size } = await source.stat();
+  const pending: Promise<Buffer>[] = [];
+  const buffers = Array.from({ length: concurrency }, () => Buffer.allocUnsafe(Math.min(frameSize, size)));
+  for (let at = 0, count = 0; at < size || pending.length > 0; yield await pending.shift()!)
+    for (; at < size && pending.length < concurrency; count += 1) {
+      const length = Math.min(frameSize, size - at, ...cuts.filter((cut) => cut > at).map((cut) => cut - at));
+      // The frame that had this buffer before is finished.
+      const { buffer, bytesRead } = await source.read(buffers[count % concurrency]!, 0, length, at);
+      const content = buffer.subarray(0, bytesRead);
+      const frame = isQuick ? compressWith(levels.quick, content) : frameOf(frames, content);
+      // Prevents an unhandled rejection if this frame fails before it is awaited.
+      frame.catch(() => {});
+      pending.push(frame);
+      at += bytesRead;
+    }
+  await frames.trim(keptFrames);
+}
+
+async function frameOf(frames: CheckedFiles, content: Buffer): Promise<Buffer> {
   // More than half of a disk is empty.
   const digest = isZero(content) ? `zeros-${content.length}` : hash('sha256', content);
   const name = `${digest}-${levels.release}-${levels.probe}-${process.versions.zstd}`;
@@ -93,7 +95,7 @@ async function frameOf(frames: CheckedFiles, content: Buffer): Promise<Uint8Arra
   return frame;
 }
 
-function compressWith(level: number, content: Uint8Array): Promise<Uint8Array> {
+function compressWith(level: number, content: Uint8Array): Promise<Buffer> {
   const params = { [constants.ZSTD_c_compressionLevel]: level, [constants.ZSTD_c_checksumFlag]: 1 };
   // Raspberry Pi Imager adds up the sizes that the frames state. Without them, it finds every card too small.
   const options = { params, pledgedSrcSize: content.length };

@@ -3,7 +3,8 @@
  * `runtime/machine/updates/format.ts` defines the format. The same parts and key always give an identical
  * file.
  */
-import { open, rename, stat } from 'node:fs/promises';
+import { createHash } from 'node:crypto';
+import { type FileHandle, open, rename, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { encryptFrame, keyFingerprintOf } from '../../../runtime/machine/updates/encryption.ts';
 import {
@@ -13,7 +14,7 @@ import {
   type UpdatePart,
 } from '../../../runtime/machine/updates/format.ts';
 import type { BuildContext } from '../context.ts';
-import { compressImage } from '../disk/compress.ts';
+import { compressedFrames } from '../disk/compress.ts';
 import { pieces, sha256OfFile } from '../disk/write-disk.ts';
 
 /** A part before it is compressed. */
@@ -22,7 +23,7 @@ export interface UpdateSource {
   /** Only for the kind `file`: the path in the slot's folder on the boot partition. */
   readonly path?: string;
   readonly file: string;
-  /** See `compressImage`. With the cuts that the part has in the disk image, its frames are in the cache. */
+  /** See `CompressOptions`. With the cuts that the part has in the disk image, its frames are in the cache. */
   readonly cuts?: readonly number[];
 }
 
@@ -37,18 +38,11 @@ export interface UpdateOptions extends Pick<BuildContext, 'cache' | 'workDirecto
 }
 
 export async function writeUpdate(options: UpdateOptions): Promise<void> {
-  const { updateKey } = options;
-  const stored: string[] = [];
+  const storedFile = path.join(options.workDirectory, 'parts');
   const parts: UpdatePart[] = [];
-  for (const [index, source] of options.sources.entries()) {
-    const compressed = path.join(options.workDirectory, `part-${index}.zst`);
-    const sizes = await compressImage(options.cache, source.file, compressed, {
-      cuts: source.cuts,
-      isQuick: options.isQuick,
-    });
-    const { file, frames } = await encryptPart(compressed, sizes, updateKey);
-    stored.push(file);
-    parts.push(await describePart(source, file, frames));
+  {
+    await using stored = await open(storedFile, 'w');
+    for (const source of options.sources) parts.push(await storePart(options, source, stored));
   }
   const head = await signedHead(options, parts);
   // Write to another name first, so that an interrupted build leaves no file that looks finished.
@@ -56,7 +50,7 @@ export async function writeUpdate(options: UpdateOptions): Promise<void> {
   {
     await using output = await open(unfinished, 'w');
     await output.writeFile(head);
-    for (const file of stored) for await (const { piece } of pieces(file)) await output.writeFile(piece);
+    for await (const { piece } of pieces(storedFile)) await output.writeFile(piece);
   }
   await rename(unfinished, options.output);
 }
@@ -75,30 +69,24 @@ export async function signedHead(
   return Buffer.concat([encodeHead(signed, await sign(signed)), signed]);
 }
 
-/** Returns the file with the stored frames, and their sizes. */
-async function encryptPart(compressed: string, sizes: readonly number[], updateKey: string | undefined) {
-  if (updateKey === undefined) return { file: compressed, frames: sizes };
-  const [file, frames] = [`${compressed}.encrypted`, [] as number[]];
-  await using input = await open(compressed);
-  await using output = await open(file, 'w');
-  for (const size of sizes) {
-    const frame = encryptFrame(updateKey, (await input.read(Buffer.allocUnsafe(size), 0, size)).buffer);
-    await output.writeFile(frame);
+/** Appends the part's frames to `stored`, and describes the part. */
+async function storePart(
+  { cache, isQuick, updateKey }: UpdateOptions,
+  source: UpdateSource,
+  stored: FileHandle,
+): Promise<UpdatePart> {
+  const [hash, frames] = [createHash('sha256'), [] as number[]];
+  for await (const compressed of compressedFrames(cache, source.file, { cuts: source.cuts, isQuick })) {
+    const frame = encryptFrame(updateKey, compressed);
+    await stored.writeFile(frame);
+    hash.update(frame);
     frames.push(frame.length);
   }
-  return { file, frames };
-}
-
-async function describePart(
-  source: UpdateSource,
-  storedFile: string,
-  frames: readonly number[],
-): Promise<UpdatePart> {
   return partOfSource(source, {
     sizeBytes: (await stat(source.file)).size,
     sha256: await sha256OfFile(source.file),
-    frames: [...frames],
-    storedSha256: await sha256OfFile(storedFile),
+    frames,
+    storedSha256: hash.digest('hex'),
   });
 }
 
