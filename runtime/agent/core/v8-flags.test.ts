@@ -16,6 +16,11 @@ t.test('a node is busy from the first busy period, until 30 periods in a row are
   t.same(changesIn(30, false), ['idle']);
   t.same(changesIn(100, false), []);
   t.same(changesIn(1, true), ['busy']);
+  t.same(changesIn(13, true), [], 'the periods of the earlier load do not count');
+  t.same(changesIn(29, false), []);
+  t.same(changesIn(1, true), ['lasting'], 'the load lasts from its fifteenth busy period');
+  t.same(changesIn(100, true), []);
+  t.same(changesIn(30, false), ['idle']);
 });
 
 t.test('this version of V8 knows the flags, and has the same defaults', async (t) => {
