@@ -23,7 +23,7 @@ export interface UpdateSource {
   /** Only for the kind `file`: the path in the slot's folder on the boot partition. */
   readonly path?: string;
   readonly file: string;
-  /** See `CompressOptions`. With the cuts that the part has in the disk image, its frames are in the cache. */
+  /** See `CompressOptions`. With the same cuts as in the disk image, the frames are in the cache. */
   readonly cuts?: readonly number[];
 }
 
