@@ -110,7 +110,7 @@ function nodeWith({
   const configuration = { voters: [self, other], outgoing: [], learners: [] };
   const role = leader === self ? 'leader' : 'follower';
   const replica = {
-    configuredElectionMilliseconds: 500,
+    electionMilliseconds: 500,
     status: () => ({ id: self, role, term: 1, leader, configuration }),
     machine: openStateMachine(':memory:'),
     changes: new Trigger(),

@@ -25,8 +25,8 @@ export interface LeaderClientOptions {
   readonly id: NodeId;
   readonly network: LeaderNetwork;
   readonly clock: StoreClock;
-  /** The configured election timeout. */
-  readonly electionMilliseconds: number;
+  /** The present election timeout. It grows on slow machines, and the limits and pauses here grow with it. */
+  readonly electionMilliseconds: () => number;
   /** Returns a sentence that says why the store is unavailable and what to do. */
   readonly explainUnavailable: () => string;
   /** Why this node does not accept writes, in full sentences; null if it accepts them. */
@@ -56,7 +56,8 @@ const minLimitMilliseconds = 10_000;
 const writeLimitMilliseconds = 60_000;
 /** These errors mean that the other node did nothing, or was not reached. */
 const notTakenCodes: readonly string[] = ['notLeader', 'unreachable', 'otherAuthority', 'unknownMethod'];
-const pauseMilliseconds = 20;
+const minPauseMilliseconds = 20;
+const pausesPerElection = 25;
 /** Errors that would be the same after a retry. */
 const finalCodes: readonly StoreErrorCode[] = [
   'invalid',
@@ -73,7 +74,6 @@ const outcomeUnknownText = `the write had no result within ${writeLimitMilliseco
 
 export class LeaderClient {
   readonly #options: LeaderClientOptions;
-  readonly #limitMilliseconds: number;
   /**
    * One function for each unanswered request. It checks whether another node has become the leader since the
    * request was sent.
@@ -83,7 +83,14 @@ export class LeaderClient {
 
   constructor(options: LeaderClientOptions) {
     this.#options = options;
-    this.#limitMilliseconds = patienceForElection(minLimitMilliseconds, options.electionMilliseconds);
+  }
+
+  get #limitMilliseconds(): number {
+    return patienceForElection(minLimitMilliseconds, this.#options.electionMilliseconds());
+  }
+
+  get #pauseMilliseconds(): number {
+    return Math.max(minPauseMilliseconds, this.#options.electionMilliseconds() / pausesPerElection);
   }
 
   close(): void {
@@ -102,7 +109,7 @@ export class LeaderClient {
       if (result !== null) return result;
       if (clock.now() - began > this.#limitMilliseconds)
         throw new StoreError('unavailable', explainUnavailable());
-      await pause(clock, pauseMilliseconds);
+      await pause(clock, this.#pauseMilliseconds);
     }
   }
 
@@ -123,7 +130,7 @@ export class LeaderClient {
         throw new OutcomeUnknownError([outcomeUnknownText, obstacle() ?? []].flat().join('. '));
       if (!isTaken && waited > this.#limitMilliseconds)
         throw new StoreError('unavailable', explainUnavailable());
-      await pause(clock, pauseMilliseconds);
+      await pause(clock, this.#pauseMilliseconds);
     }
   }
 
@@ -164,12 +171,14 @@ export class LeaderClient {
     milliseconds: number,
     onTaken: () => void = () => {},
   ): Promise<Answer<Result> | null> {
-    const { network, id } = this.#options;
+    const { network, id, electionMilliseconds } = this.#options;
     const leader = network.leader();
     if (leader === null || leader === id) return null;
     const replaced = this.#untilReplaced(leader);
     try {
-      const request = network.request(leader, method, params, milliseconds);
+      // An answer after the limit is lost, and asking again would only add to the load of a slow leader.
+      const limit = Math.max(milliseconds, 2 * electionMilliseconds());
+      const request = network.request(leader, method, params, limit);
       const answer = request.then((result) => ({ leader, result: result as Result }));
       const first = await Promise.race([answer, replaced.promise]);
       if (first === null) onTaken();
@@ -197,7 +206,7 @@ export class LeaderClient {
       if (present !== null && present !== leader) resolve(null);
     };
     this.#untilLed.add(look);
-    this.#stopLooking ??= clock.every(pauseMilliseconds, () => {
+    this.#stopLooking ??= clock.every(this.#pauseMilliseconds, () => {
       for (const each of this.#untilLed) each();
     });
     const stop = (): void => {

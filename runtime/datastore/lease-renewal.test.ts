@@ -20,7 +20,7 @@ function coreThatLeads(confirms: () => Promise<boolean>): ReplicatedCore {
   machine.apply([{ index: 1 as LogIndex, term: 1 as Term, kind: 'command', data }], () => null);
   const configuration = { voters: [id], outgoing: [], learners: [] };
   const replica = {
-    configuredElectionMilliseconds: 500,
+    electionMilliseconds: 500,
     status: () => ({ id, role: 'leader', term: 1, leader: id, configuration }),
     machine,
     changes: new Trigger(),

@@ -81,7 +81,7 @@ export class PendingWork {
 
   /**
    * Registers a read. `done` resolves with true when the state is new enough for the read. It resolves with
-   * false if that takes too long, for example because a message was lost.
+   * false if that takes too long.
    */
   expectRead(timeoutMilliseconds: number): { readonly context: string; readonly done: Promise<boolean> } {
     this.#lastRead += 1;

@@ -74,6 +74,12 @@ const noticeMilliseconds = 10;
 const aloneTickMilliseconds = 1_000;
 const defaultKeepBytes = 32 * 1024 * 1024;
 
+/**
+ * Raft itself fails a read whose leader is lost or silent. So this limit only ends the wait for a slow disk
+ * or processor. It is long, because a repeated read would wait for even later entries.
+ */
+const maxReadMilliseconds = 10_000;
+
 export class Replica {
   /**
    * Fires whenever the status or the state may have changed, which is often. Listeners must be quick, and may
@@ -173,10 +179,6 @@ export class Replica {
   /** The lower bound of the current election timeout. */
   get electionMilliseconds(): number {
     return this.#timing.electionTicks * this.#timing.tickMilliseconds;
-  }
-
-  get configuredElectionMilliseconds(): number {
-    return this.#options.electionMilliseconds;
   }
 
   get machine(): StateMachine {
@@ -336,7 +338,7 @@ export class Replica {
    * false if that could not be confirmed: then call this method again.
    */
   linearize(): Promise<boolean> {
-    const read = this.#pending.expectRead(this.#options.electionMilliseconds);
+    const read = this.#pending.expectRead(maxReadMilliseconds);
     this.#raft.requestRead(read.context);
     this.#act();
     return read.done;

@@ -88,7 +88,7 @@ export class ReplicatedCore implements StoreCore {
       network,
       clock,
       id: replica.status().id,
-      electionMilliseconds: replica.configuredElectionMilliseconds,
+      electionMilliseconds: () => replica.electionMilliseconds,
       obstacle: () => replica.obstacle,
       explainUnavailable: () => replica.obstacle ?? network.explainUnavailable(),
     });

@@ -67,7 +67,7 @@ t.test('a leader that is cut off from the majority answers every read with "ask 
 });
 
 t.test(
-  'Raft answers "ask again" to a read if there is no leader or the request to the leader is lost (6.4)',
+  'Raft answers "ask again" to a read if there is no leader or all requests to the leader are lost (6.4)',
   async (t) => {
     const network = new Network('abc');
     network.read('a', 'nobody leads');
@@ -76,10 +76,28 @@ t.test(
     network.run(2);
     network.passes = (m) => m.type !== 'readIndexRequest';
     network.read('b', 'lost');
-    network.run(ELECTION_TICKS);
+    network.run(10 * ELECTION_TICKS);
     t.equal(answerTo(network, 'lost'), null);
   },
 );
+
+t.test('a follower forwards a read again if its first request was lost (6.4)', async (t) => {
+  const network = ledBy('abc');
+  network.passes = (m) => m.type !== 'readIndexRequest';
+  network.read('b', 'r');
+  network.settle();
+  network.passes = () => true;
+  network.run(ELECTION_TICKS);
+  t.equal(answerTo(network, 'r'), network.checker.highestCommit);
+});
+
+t.test('a follower fails its read as soon as it gives up its leader (6.4)', async (t) => {
+  const network = ledBy('abc');
+  network.isolate('b');
+  network.read('b', 'r');
+  network.run(2 * ELECTION_TICKS);
+  t.equal(answerTo(network, 'r'), null);
+});
 
 t.test('Raft answers a read although the first heartbeats for it were lost (6.4)', async (t) => {
   const network = ledBy('abc');

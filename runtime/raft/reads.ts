@@ -15,6 +15,8 @@ import { lowerIndex } from './units.ts';
  * fill the memory.
  */
 const MOST_WAITING_READS = 65_536;
+/** A forwarded read fails after this many election timeouts without a response. */
+const FORWARDED_TIMEOUTS = 10;
 
 export function emptyReads(): ReadState {
   return { round: 0, running: null, queued: [], forwarded: new Map() };
@@ -114,15 +116,21 @@ export function failReads(node: RaftNode): void {
   node.reads = { ...emptyReads(), round: reads.round };
 }
 
-/** Fails forwarded reads that the leader has not answered within an election timeout. */
+/**
+ * Forwards a read again after each election timeout without a response, and finally fails it. The context
+ * stays, so that a slow leader's response to an earlier request still counts.
+ */
 export function tickForwardedReads(node: RaftNode): void {
-  for (const [context, ticks] of node.reads.forwarded) {
-    if (ticks + 1 < node.electionTicks) {
-      node.reads.forwarded.set(context, ticks + 1);
+  for (const [context, before] of node.reads.forwarded) {
+    const ticks = before + 1;
+    if (node.leader === null || ticks >= FORWARDED_TIMEOUTS * node.electionTicks) {
+      node.reads.forwarded.delete(context);
+      node.outbox.reads.push({ context, index: null });
       continue;
     }
-    node.reads.forwarded.delete(context);
-    node.outbox.reads.push({ context, index: null });
+    node.reads.forwarded.set(context, ticks);
+    if (ticks % node.electionTicks === 0)
+      send(node, node.leader, { type: 'readIndexRequest', term: node.term, context });
   }
 }
 

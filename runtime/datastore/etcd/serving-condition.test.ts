@@ -56,3 +56,23 @@ t.test('ServingCondition outlasts an election with a long timeout', async (t) =>
   t.ok(condition.lost.aborted);
   condition.close();
 });
+
+t.test('ServingCondition keeps the watches of a slow node while it has a leader', async (t) => {
+  const { clock, pass } = openClock();
+  const late = (hasLeader: () => Promise<boolean>) =>
+    new ServingCondition({ clock, probe: () => new Promise(() => {}), hasLeader, electionMilliseconds: 500 });
+  const [slow, cutOff] = [late(async () => true), late(async () => clock.now() < 20_000)];
+  const silent = late(() => new Promise(() => {}));
+  const lostAt = new Map<ServingCondition, number>();
+  for (let seconds = 1; seconds <= 70; seconds += 1) {
+    await pass(1_000);
+    for (const one of [slow, cutOff, silent])
+      if (one.lost.aborted && !lostAt.has(one)) lostAt.set(one, seconds);
+  }
+  t.strictSame(
+    [slow, cutOff, silent].map((one) => lostAt.get(one)),
+    [60, 20, 60],
+  );
+  t.match(cutOff.obstacle, /no connection to a leader|not answered/);
+  for (const one of [slow, cutOff, silent]) one.close();
+});

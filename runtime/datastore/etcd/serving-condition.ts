@@ -29,6 +29,11 @@ export interface ServingConditionOptions {
    * counts as unable to serve. This function must check all conditions for serving.
    */
   readonly probe: () => Promise<unknown>;
+  /**
+   * Asked while a probe is late. With a leader, the node is only slow, and the probe gets more time.
+   * Default: never.
+   */
+  readonly hasLeader?: () => Promise<boolean>;
 }
 
 /**
@@ -38,6 +43,8 @@ export interface ServingConditionOptions {
 const pauseMilliseconds = { serving: 2_000, waiting: 200 } as const;
 /** The shortest time limit of a probe. */
 const minPatienceMilliseconds = 6_000;
+/** The limit on a node that has a leader. Ending all watches would add to the load that delays the probe. */
+const maxPatienceMilliseconds = 60_000;
 
 export class ServingCondition implements Serving {
   readonly #options: ServingConditionOptions;
@@ -65,10 +72,8 @@ export class ServingCondition implements Serving {
   }
 
   async #look(): Promise<void> {
-    const { clock, probe, electionMilliseconds } = this.#options;
-    const patienceMilliseconds = patienceForElection(minPatienceMilliseconds, electionMilliseconds);
-    const text = 'this node has no connection to a leader that a majority follows';
-    const cancelLimit = clock.after(patienceMilliseconds, () => this.#settle(text));
+    const { clock, probe } = this.#options;
+    const cancelLimit = this.#limitProbe();
     try {
       await probe();
       this.#settle(null);
@@ -80,6 +85,27 @@ export class ServingCondition implements Serving {
     if (this.#isClosed) return;
     const pause = pauseMilliseconds[this.#obstacle === null ? 'serving' : 'waiting'];
     this.#cancel = clock.after(pause, () => void this.#look());
+  }
+
+  /** Returns the function to call when the probe has ended. */
+  #limitProbe(): Cancel {
+    const { clock, electionMilliseconds, hasLeader = async () => false } = this.#options;
+    let hasEnded = false;
+    const check = async (): Promise<void> => {
+      const isLed = await hasLeader().catch(() => false);
+      if (hasEnded) return;
+      if (isLed) cancelCheck = clock.after(pauseMilliseconds.serving, check);
+      else this.#settle('this node has no connection to a leader that a majority follows');
+    };
+    let cancelCheck = clock.after(patienceForElection(minPatienceMilliseconds, electionMilliseconds), check);
+    const cancelLast = clock.after(maxPatienceMilliseconds, () =>
+      this.#settle('the datastore of this node has not answered for a minute'),
+    );
+    return () => {
+      hasEnded = true;
+      cancelCheck();
+      cancelLast();
+    };
   }
 
   #settle(obstacle: string | null): void {

@@ -1,4 +1,6 @@
+import { once } from 'node:events';
 import t, { type Test } from 'tap';
+import { pause } from '../../../base/clock.ts';
 import { createLog } from '../../../base/logging/log.ts';
 import { fakeClock, settle } from '../../../testing/fake-clock.ts';
 import { fakeLocks } from '../../controllers/testing/fake-locks.ts';
@@ -276,6 +278,41 @@ t.test('writes of an ended term do not wait for a renewal', async (t) => {
   await clock.advance(10_000);
   await term.renewed();
   t.pass('the write continues, and is then refused');
+  stop.abort();
+  await clock.advance(5_000);
+  await done;
+});
+
+t.test('a leader whose renewals take 8 seconds keeps its term, and writes', async (t) => {
+  const clock = fakeClock();
+  const { client } = await openCluster(t);
+  const stop = new AbortController();
+  let delayMilliseconds = 0;
+  const lock: LeaseLock = {
+    hold: () => pause(clock, delayMilliseconds, stop.signal).then(() => 'held'),
+    release: async () => {},
+  };
+  const terms: Term[] = [];
+  const lead = async (term: Term): Promise<void> => {
+    terms.push(term);
+    await once(term.signal, 'abort');
+  };
+  const options = { client, lease, lock, identity: 'a', clock, random: () => 0.5, log: createLog(() => {}) };
+  const done = standForLeader({ ...options, lead, signal: stop.signal });
+  while (terms.length === 0) await clock.advance(100);
+  delayMilliseconds = 8_000;
+  let writes = 0;
+  for (let seconds = 0; seconds < 120; seconds += 1) {
+    void terms
+      .at(-1)
+      ?.renewed()
+      .then(() => writes++);
+    await passTime(t, clock, [], 1);
+  }
+  // The first slow answer comes too late for its term.
+  t.ok(terms.length <= 2, `${terms.length} terms`);
+  t.notOk(terms.at(-1)?.signal.aborted);
+  t.ok(writes > 110, `${writes} writes`);
   stop.abort();
   await clock.advance(5_000);
   await done;

@@ -47,9 +47,12 @@ export interface Term {
 
 /**
  * If a leader has not renewed its lease for this long, it stops writing. A renewal that gets no answer within
- * this time is repeated.
+ * this time is repeated. After a slow answer, the time is that answer's times `slowFactor`, but at most
+ * `maxRenewMilliseconds`. Otherwise, an overloaded leader would never write again.
  */
 const renewMilliseconds = 5_000;
+const slowFactor = 3;
+const maxRenewMilliseconds = 15_000;
 /**
  * A leader stops its work after this time without a renewal. The lease itself is valid for longer, so there
  * are never two leaders.
@@ -94,7 +97,7 @@ async function leadWhileHeld(
   let renewal = Promise.withResolvers<void>();
   stop.signal.addEventListener('abort', () => renewal.resolve(), { once: true });
   const renewed = async (): Promise<void> => {
-    if (!stop.signal.aborted && clock.now() - renewedMilliseconds >= renewMilliseconds * leadership.scale)
+    if (!stop.signal.aborted && clock.now() - renewedMilliseconds >= leadership.patience())
       await renewal.promise;
   };
   signal.addEventListener('abort', end, { once: true });
@@ -148,9 +151,18 @@ async function endsInTime(leading: Promise<void>, clock: Clock, signal: AbortSig
 function leadershipOf({ client, lease, lock, identity, clock, log, signal }: LeaderOptions) {
   const object = openLeaseObject({ client, ref: lease, identity, clock });
   const { scale = 1 } = lock;
+  let answerMilliseconds = 0;
+  const patience = (): number =>
+    Math.min(
+      Math.max(renewMilliseconds * scale, slowFactor * answerMilliseconds),
+      maxRenewMilliseconds * scale,
+    );
   const take = async (): Promise<Outcome> => {
-    const outcome = await lock.hold();
-    return outcome === 'held' ? object.announce() : outcome;
+    const askedMilliseconds = clock.now();
+    const held = await lock.hold();
+    const outcome = held === 'held' ? await object.announce() : held;
+    if (outcome === 'held') answerMilliseconds = clock.now() - askedMilliseconds;
+    return outcome;
   };
   /** Resolves with 'failed' if the answer takes too long, or if `signal` aborts first. */
   const inTime = (outcome: Promise<Outcome>): Promise<Outcome> =>
@@ -162,7 +174,7 @@ function leadershipOf({ client, lease, lock, identity, clock, log, signal }: Lea
         resolve(result);
       };
       const giveUp = (): void => end('failed');
-      const callOff = clock.after(renewMilliseconds * scale, giveUp);
+      const callOff = clock.after(patience(), giveUp);
       signal.addEventListener('abort', giveUp);
       void outcome.then(end);
     });
@@ -176,6 +188,8 @@ function leadershipOf({ client, lease, lock, identity, clock, log, signal }: Lea
       return inTime(outcome);
     },
     scale,
+    /** The time for which a renewal allows writes, and for which its answer is awaited. */
+    patience,
     /**
      * Gives up the leadership, so that another candidate can take over at once. Does nothing if this
      * candidate does not lead.
