@@ -53,6 +53,11 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
     file: 'qemu-tests/bench/first-answer.ts',
     job: 'machines',
   },
+  'first-pod': {
+    measures: 'from the start of local nodes, also slow ones, to the first answer of an application',
+    file: 'runtime/tests/benchmarks/first-pod.ts',
+    job: 'build',
+  },
   fleet: {
     measures: 'commands for fleets with thousands of sites',
     file: 'runtime/tests/benchmarks/fleet.ts',

@@ -17,14 +17,13 @@ import {
 } from '../admin/server.ts';
 import { stopPodsFirst } from '../admin/stop-pods.ts';
 import { makeDirectoryDurably, readTextIfPresent, writeFileDurably } from '../base/files/durable.ts';
-import { existsSync, rmSync } from '../base/host/files.ts';
+import { rmSync } from '../base/host/files.ts';
 import { createLog, isWarning, type Log } from '../base/logging/log.ts';
 import { messageOf } from '../base/message-of.ts';
 import { problemOf, sentencesOf, thisNode } from '../base/problems/problem.ts';
 import { listedProblems } from '../base/problems/sentences.ts';
 import { isComplete } from '../config/layers.ts';
 import { type ConfigPaths, type LoadedConfig, loadConfig } from '../config/load.ts';
-import { memberFile } from '../config/member-file.ts';
 import { explainOtherSystems } from '../machine/disks/other-systems.ts';
 import type { Saving } from '../machine/journal/save-regularly.ts';
 import { openPageProblems } from '../machine/network/open-page.ts';
@@ -226,7 +225,7 @@ export class Running {
           askStatus: () => this.answer(localCall('status', { withLogs: true })),
           onSettings: (live) => this.#syslog.use(live),
           fail: this.#ended.reject,
-          isUnchecked: lacksReplica || !existsSync(memberFile(config.dataDirectory)),
+          lacksReplica,
           onEnrolled: () => forgetSecrets(loaded, this.#paths.bootPartition, log),
         })
       : startWaiting(loaded, this.#systemd, log, () => this.#lookAgain());

@@ -6,6 +6,7 @@
 import { dispatch } from '../admin/methods.ts';
 import type { ClusterStatus } from '../admin/protocol.ts';
 import { type AdminCall, AdminRefusal } from '../admin/server.ts';
+import { existsSync } from '../base/host/files.ts';
 import { clearInterval, setInterval } from '../base/host/time.ts';
 import type { Log } from '../base/logging/log.ts';
 import { withoutLogs } from '../base/problems/sentences.ts';
@@ -13,6 +14,7 @@ import { blankMethods } from '../cluster/backup/methods.ts';
 import { findOwners } from '../components/runner/components.ts';
 import type { ConfigInForce } from '../config/cluster-settings.ts';
 import type { LoadedConfig } from '../config/load.ts';
+import { memberFile } from '../config/member-file.ts';
 import { realClock } from '../datastore/clock.ts';
 import { startEtcdServer } from '../datastore/etcd/server.ts';
 import { askStore, ServingCondition } from '../datastore/etcd/serving-condition.ts';
@@ -51,16 +53,17 @@ export interface NodeEvents {
   readonly fail: (error: unknown) => void;
   /** Called when the node is a member, and does not need its secret or token any more. */
   readonly onEnrolled: () => void;
-  /** Whether the API and the pods wait until the other members were asked for obstacles to the update. */
-  readonly isUnchecked: boolean;
+  /** If so, API and pods wait until the other members were asked for obstacles, as on a blank node. */
+  readonly lacksReplica: boolean;
 }
 
 export async function startNode(
   config: ConfigInForce,
   systemd: ServiceManager,
   { log, writeLine }: Logging,
-  { askStatus, fail, onEnrolled, onSettings, isUnchecked }: NodeEvents,
+  { askStatus, fail, onEnrolled, onSettings, lacksReplica }: NodeEvents,
 ): Promise<Work> {
+  const isNew = !existsSync(memberFile(config.dataDirectory));
   const store = await openExternalStore(config);
   const core: CoreClient = new CoreClient(config, store, {
     credentials: ({ credentials }) => void check.passed().then(() => api.use(credentials)),
@@ -78,11 +81,12 @@ export async function startNode(
     fatal: ({ message }) => fail(new Error(message)),
   });
   const check = new SiteCheck(config, core.store, log);
-  if (!isUnchecked) check.pass();
+  if (!isNew && !lacksReplica) check.pass();
   const serving = new ServingCondition({
     clock: realClock,
     electionMilliseconds: config.datastore.electionMilliseconds,
     probe: () => askStore(core.store),
+    hasLeader: async () => (await core.store.status()).leader !== null,
   });
   const api = new ApiPort(config, core.store, log, {
     view: () => core.ask('status', {}),
@@ -91,6 +95,7 @@ export async function startNode(
     signCertificate: (order) => signCertificate(core, order),
     createServingRequest: core.createServingRequest,
     serving,
+    isNew,
   });
   const etcd = await startEtcdServer({ store: core.store, serving, ...config.datastore.etcdApi }).catch(
     (error: unknown) => {

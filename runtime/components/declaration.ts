@@ -20,6 +20,11 @@ export interface Declaration {
    * that lack the component never take. `workloads` is for components that must run on one node together.
    */
   readonly lease?: 'workloads';
+  /**
+   * Whether no pod needs it. After a boot, it then starts when the machine's first pods run, or when a
+   * request or another component asks for it.
+   */
+  readonly startsAfterPods?: boolean;
   /** Whether its folder has a `methods.ts`. Its methods are refused while it does not run. */
   readonly hasMethods?: boolean;
   /**

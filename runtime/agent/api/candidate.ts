@@ -12,12 +12,21 @@ export interface Candidate {
 }
 
 const maxScale = 5;
+/** A machine that takes longer to load the agent's code gets longer leases. */
+const usualLoadMilliseconds = 4_000;
 
-export function openCandidate({ store, members, credentials, config }: NodeServices): Candidate {
+export function openCandidate(
+  { store, members, credentials, config }: NodeServices,
+  loadMilliseconds = 0,
+): Candidate {
   const identity = candidateIdentity(credentials().nodeId, randomUUID());
   const isLost = (holder: string): boolean => isLostHolder(holder, identity, members.known());
-  // Slow machines have a long election timeout. They also answer renewals late.
-  const scale = Math.min(maxScale, Math.ceil(config().datastore.electionMilliseconds / 1_000));
+  // Slow machines answer renewals late.
+  const slowness = [
+    config().datastore.electionMilliseconds / 1_000,
+    loadMilliseconds / usualLoadMilliseconds,
+  ];
+  const scale = Math.min(maxScale, Math.ceil(Math.max(...slowness)));
   return {
     identity,
     lockOf: (name) => {

@@ -13,12 +13,14 @@ import { ComponentRunner } from '../../components/runner/component-runner.ts';
 import { components } from '../../components/runner/components.ts';
 import type { Member } from '../../kubernetes/controllers/nodes/watch-nodes.ts';
 import type { RunningNode } from '../../kubernetes/node/start-node.ts';
+import { readSystemStatus } from '../../machine/updates/status.ts';
 import { migrations } from '../../migrations/component.ts';
 import { listAddons } from '../addons/serve-addons.ts';
 import { startWorker } from '../core/start-worker.ts';
 import { type Candidate, openCandidate } from './candidate.ts';
 import { electWith, type ReadSettings } from './elect.ts';
 import { observeMachine } from './node-observation.ts';
+import { type PodsFirst, type PodsFirstOptions, podsFirst } from './pods-first.ts';
 
 type Options = Pick<
   NodeServices,
@@ -26,7 +28,7 @@ type Options = Pick<
 >;
 type ConnectedApi = Pick<NodeServices, 'server' | 'reportNode' | 'tokenKeyIds'>;
 
-export interface NodeComponents {
+export interface NodeComponents extends PodsFirst {
   readonly runner: ComponentRunner;
   readonly services: NodeServices;
   readonly candidate: Candidate;
@@ -45,6 +47,7 @@ export function startComponents(
   options: Options,
   metricsPort: () => number | null,
   readSettings: ReadSettings,
+  start: Pick<PodsFirstOptions, 'isNew' | 'loadMilliseconds'>,
 ): NodeComponents {
   const { config, members, credentials } = options;
   const connection = Promise.withResolvers<Server>();
@@ -79,7 +82,7 @@ export function startComponents(
     startThread: (role) => startWorker({ role }),
     clock: { ...realClock, wallNow: members.nowMilliseconds },
   };
-  const candidate = openCandidate(services);
+  const candidate = openCandidate(services, start.loadMilliseconds);
   const runner = new ComponentRunner(
     [...components, migrations],
     services,
@@ -89,10 +92,18 @@ export function startComponents(
     clock: services.clock,
     sources: () => problemSources(services, runner),
   });
+  const order = podsFirst({
+    ...start,
+    node: runner.started('containers').then(({ node }) => node),
+    isOnTrial: readSystemStatus()?.state === 'trial',
+    clock: services.clock,
+  });
+  runner.holdUntil(order.restMayStart);
   runner.update();
   const probed = (member: Member): Member =>
     member.isOnline ? member : { ...member, isRestarting: node()?.isRunning(member.name) ?? false };
   return {
+    ...order,
     runner,
     services,
     candidate,

@@ -276,6 +276,7 @@ export class ApiPort {
       },
       () => this.#metricsPort.port,
       this.#cluster.readSettings,
+      { isNew: this.#cluster.isNew, loadMilliseconds },
     );
     this.#components = started;
     const first = await this.#keys.promise;

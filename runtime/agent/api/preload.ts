@@ -18,11 +18,14 @@ export async function preloadCode(config: LiveConfig, signal: AbortSignal): Prom
 }
 
 async function* loadersFor(config: LiveConfig): AsyncGenerator<() => Promise<unknown>> {
+  yield async () =>
+    (await import('../../components/containers/request-engine.ts')).requestEngineEarly(config);
   yield () => import('../../kubernetes/apiserver/http/listener.ts');
   yield () => import('./service.ts');
   yield () => import('./node-components.ts');
   const { components } = await import('../../components/runner/components.ts');
   const { isEnabledBy } = await import('../../components/runner/supervisor.ts');
   for (const component of components)
-    if (isEnabledBy(config, component)) yield async () => (await component.load()).preload?.(config);
+    if (isEnabledBy(config, component) && !component.startsAfterPods)
+      yield async () => (await component.load()).preload?.(config);
 }

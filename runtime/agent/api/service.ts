@@ -46,6 +46,8 @@ export interface ApiCluster {
   readonly signCertificate: CertificateSigner;
   readonly createServingRequest: typeof createServingRequest;
   readonly serving: Serving;
+  /** Whether the machine was not a member when the agent started. */
+  readonly isNew: boolean;
 }
 
 export function openApiService(options: ApiServiceOptions) {
@@ -98,11 +100,13 @@ function startAllControllers(api: OpenServer, options: ApiServiceOptions): () =>
     loadMilliseconds,
     meterOf,
     members: components.probedMembers,
+    mayStand: components.controllersMayStart,
   };
   const controllers = startControllers({
     ...common,
     ...api.aggregation.forControllers,
     lock: locks.controllers,
+    podsStarted: components.restMayStart,
     rootCa: () => credentials().caCertificate,
     kubernetesService: () => members.service(config().api.port),
     serviceRange: () => ranges().services,

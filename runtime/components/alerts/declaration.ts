@@ -19,6 +19,7 @@ const isAddress = (text: string): boolean => /^[^\s@,<>]+@[^\s@,<>]+$/.test(text
 
 export const alerts = {
   name: 'alerts',
+  startsAfterPods: true,
   summary: 'Send the problems of the site to a webhook, Slack, Teams, ntfy or e-mail',
   data: 'the list of alerts that it has sent or still has to send',
   example: 'trivet enable alerts --set ntfy=https://ntfy.example.net/shop',

@@ -5,6 +5,7 @@ const defaultPort = 8443;
 
 export const dashboard = {
   name: 'dashboard',
+  startsAfterPods: true,
   summary: 'Serve a page on every node that shows the state of the site',
   example: 'trivet enable dashboard',
   settings: {

@@ -3,6 +3,7 @@ import type { Declaration } from '../declaration.ts';
 
 export const devices = {
   name: 'devices',
+  startsAfterPods: true,
   lease: 'workloads',
   hasMethods: true,
   problems: {

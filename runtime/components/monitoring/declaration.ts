@@ -3,6 +3,7 @@ import type { Addon } from '../declaration.ts';
 
 export const monitoring = {
   name: 'monitoring',
+  startsAfterPods: true,
   summary: 'Keep a history of metrics, and answer Prometheus queries',
   data: 'the history of metrics, and the credential of Grafana',
   example: 'trivet enable monitoring --set retentionDays=30',

@@ -151,3 +151,34 @@ t.test('a witness runs no addon, and stands for no lease', async (t) => {
   t.strictSame(events, ['basic']);
   await t.rejects(runner.answer('addon', localCall('ping')), /is a witness/);
 });
+
+t.test('components that no pod needs wait for the pods, unless somebody asks for them', async (t) => {
+  const started: string[] = [];
+  const late = (name: string): Component => ({
+    ...component(name, () => {
+      started.push(name);
+      return { methods: { ping: async () => name } as never };
+    }),
+    startsAfterPods: true,
+  });
+  const user = component('user', async ({ use }) => {
+    await use('used' as never);
+    return {};
+  });
+  const services = { clock: fakeClock(), log: createLog(() => {}), config: () => ({ node: {} }) };
+  const all = [late('asked'), late('used'), late('other'), user];
+  const runner = new ComponentRunner(all, services as unknown as NodeServices, async () => {});
+  t.teardown(() => runner.close());
+  const pods = Promise.withResolvers<void>();
+  runner.holdUntil(pods.promise);
+  runner.update();
+  await settle();
+  t.strictSame(started, ['used']);
+  t.equal(await runner.answer('asked', localCall('ping')), 'asked');
+  runner.update();
+  await settle();
+  t.strictSame(started, ['used', 'asked']);
+  pods.resolve();
+  await settle();
+  t.strictSame(started, ['used', 'asked', 'other']);
+});

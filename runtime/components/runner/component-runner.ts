@@ -7,6 +7,7 @@ import { type AdminCall, AdminRefusal } from '../../admin/server.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import { delayOf, sentencesOf } from '../../base/problems/problem.ts';
 import { Trigger } from '../../base/repeat.ts';
+import { within } from '../../base/within.ts';
 import type { MetricPage } from '../../kubernetes/apiserver/metrics/metric-page.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import type { PageFolder } from '../../kubernetes/node/connections/agent-pages.ts';
@@ -31,6 +32,9 @@ export type Elect = (
   signal: AbortSignal,
 ) => Promise<void>;
 
+/** A request for a held component waits this long for its start. */
+const startMilliseconds = 10_000;
+
 export class ComponentRunner {
   readonly #supervisors: readonly Supervisor[];
   readonly #services: NodeServices;
@@ -38,6 +42,8 @@ export class ComponentRunner {
   readonly #rights = new Map<string, RightsGuard>();
   readonly #workloads = new Latest<ControllerContext & { readonly server: Server }>();
   readonly #configChanges = new Trigger();
+  /** The components that wait for the machine's first pods. */
+  readonly #held = new Set<Supervisor>();
   #isClosed = false;
 
   /** Nothing starts before the first call of `update`. */
@@ -57,8 +63,21 @@ export class ComponentRunner {
 
   /** Call this after each change of the configuration. */
   update(): void {
-    for (const supervisor of this.#supervisors) supervisor.update();
+    for (const supervisor of this.#supervisors) if (!this.#held.has(supervisor)) supervisor.update();
     this.#configChanges.fire();
+  }
+
+  /** Delays the components with `startsAfterPods`. Call it before `update`. */
+  holdUntil(podsStarted: Promise<void>): void {
+    for (const one of this.#supervisors) if (one.component.startsAfterPods) this.#held.add(one);
+    void podsStarted.then(() => {
+      for (const one of this.#held) this.#release(one);
+    });
+  }
+
+  /** Resolves when the component runs for the first time. Stays pending if it never does. */
+  started<Name extends keyof UsableComponents>(name: Name): Promise<UsableComponents[Name]> {
+    return this.#firstRun(this.#named(name)) as Promise<UsableComponents[Name]>;
   }
 
   /** Tells the components that this node holds the lease `workloads`, until `context.signal` aborts. */
@@ -132,6 +151,8 @@ export class ComponentRunner {
       );
     if (!supervisor?.isEnabled)
       throw new AdminRefusal('disabled', `"${name}" is not enabled. To switch it on: trivet enable ${name}`);
+    if (this.#release(supervisor))
+      await within(startMilliseconds, this.#firstRun(supervisor), this.#services.clock);
     const run = supervisor.current.value;
     const answer = run?.scope.run(() => dispatch(run.running.methods ?? {}, call));
     if (answer) return await answer;
@@ -183,6 +204,20 @@ export class ComponentRunner {
     return this.#supervisors.find(({ component }) => component.name === name);
   }
 
+  /** Returns false if the component was not held. */
+  #release(supervisor: Supervisor): boolean {
+    if (!this.#held.delete(supervisor)) return false;
+    supervisor.update();
+    return true;
+  }
+
+  #firstRun(supervisor: Supervisor | undefined): Promise<RunningComponent> {
+    const found = new AbortController();
+    return new Promise<RunningComponent>((resolve) =>
+      supervisor?.current.follow(({ running }) => resolve(running), found.signal),
+    ).finally(() => found.abort());
+  }
+
   #runs() {
     return this.#supervisors.flatMap(({ current }) => current.value ?? []);
   }
@@ -222,7 +257,9 @@ export class ComponentRunner {
     return new Promise((resolve, reject) => {
       signal.throwIfAborted();
       signal.addEventListener('abort', () => reject(signal.reason));
-      this.#named(name)?.current.follow((used) => {
+      const supervisor = this.#named(name);
+      if (supervisor) this.#release(supervisor);
+      supervisor?.current.follow((used) => {
         used.signal.addEventListener('abort', restart, { signal });
         resolve(used.running as UsableComponents[Name]);
       }, signal);

@@ -3,6 +3,7 @@ import type { Declaration } from '../declaration.ts';
 
 export const slots = {
   name: 'slots',
+  startsAfterPods: true,
   problems: {
     SlotDamaged: {
       command: 'trivet update status',

@@ -1,4 +1,5 @@
 /** Runs a group of controllers while this node holds the group's lease. */
+import { once } from 'node:events';
 import { type Clock, realClock } from '../../base/clock.ts';
 import { randomFraction } from '../../base/host/random.ts';
 import type { ControllerContext } from '../client/controller-context.ts';
@@ -18,6 +19,8 @@ export interface GroupOptions
   readonly identity: string;
   /** The members of the cluster; null while they are unknown. */
   readonly members?: () => readonly Member[] | null;
+  /** The node stands for election when this resolves. Default: at once. */
+  readonly mayStand?: Promise<void>;
   /** Default: the system clock. */
   readonly clock?: Clock;
   /** A random number from 0 to 1. */
@@ -56,6 +59,7 @@ export function leadControllers(options: GroupOptions, group: Group): Controller
     }
   };
   const election = async (): Promise<void> => {
+    if (options.mayStand) await Promise.race([options.mayStand, once(signal, 'abort')]);
     if (group.prepare !== undefined) await group.prepare(clock, signal);
     // `client` bypasses the access rules: the election must work before the leader has created the roles.
     const client = clientAs(options, masterUser);

@@ -161,3 +161,35 @@ t.test('startControllers runs the controllers although a webhook refuses a defau
   t.ok(await until('a controller works', () => client.find(account), 120));
   await until('the log has the reason', async () => warnings.join().includes('the webhook says no'));
 });
+
+t.test(
+  'startControllers prepares a new cluster for its first pod, and does the rest afterwards',
+  async (t) => {
+    const cluster = await openVirtualCluster(t);
+    const { client } = cluster;
+    const [mayStand, pods] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    const controllers = runControllers(t, cluster, {
+      mayStand: mayStand.promise,
+      podsStarted: pods.promise,
+    });
+    const countSchemas = async () =>
+      (await client.list<unknown>({ ...resources.flowSchemas, namespace: '' })).items.length;
+    const pass = (seconds: number) => {
+      const end = clock.now() + seconds * 1_000;
+      return until('the time has passed', async () => clock.now() >= end);
+    };
+    await pass(3);
+    t.notOk(controllers.isLeading());
+    mayStand.resolve();
+    for (const [of, name] of [
+      [resources.serviceAccounts, 'default'],
+      [resources.configMaps, 'kube-root-ca.crt'],
+      [resources.services, 'kubernetes'],
+    ] as const)
+      await until(`${name} exists`, () => client.find<unknown>({ ...of, namespace: 'default', name }));
+    await pass(3);
+    t.equal(await countSchemas(), 0);
+    pods.resolve();
+    await until('the flow schemas exist', async () => (await countSchemas()) === 11);
+  },
+);

@@ -2,6 +2,7 @@
  * Starts the controllers of the Kubernetes API. One node of the cluster runs them all. If that node fails,
  * another node takes over. (cmd/kube-controller-manager)
  */
+import { once } from 'node:events';
 import { type Clock, pause } from '../../base/clock.ts';
 import type { ControllerContext } from '../client/controller-context.ts';
 import { letUrgentGoFirst } from '../client/machinery/urgent-first.ts';
@@ -15,6 +16,7 @@ import {
 import {
   type BootstrapOptions,
   createDefaults,
+  createFlowControl,
   createNamespaces,
   haveDefaults,
   keepDefaults,
@@ -60,6 +62,8 @@ export interface ControllersOptions extends GroupOptions {
   readonly checkApiService?: CheckApiService;
   /** Checks the expressions of admission policies. Default: they are not checked. */
   readonly checkPolicy?: CheckPolicy;
+  /** The controllers that no new pod needs wait for this. Default: they do not wait. */
+  readonly podsStarted?: Promise<void>;
 }
 
 /** In an existing cluster, the controllers wait this long for the defaults. */
@@ -94,28 +98,39 @@ async function lead(options: ControllersOptions, context: ControllerContext): Pr
   await (isEarly ? Promise.race([created, pause(clock, defaultsMilliseconds, signal)]) : created);
   if (!signal.aborted) {
     if (!isEarly) watchNodes();
-    runOthers(options, context);
+    runForPods(options, context);
   }
-  await Promise.all([created, keepDefaults(defaults, signal)]);
+  const startRest = async (): Promise<void> => {
+    if (options.podsStarted && !signal.aborted)
+      await Promise.race([options.podsStarted, once(signal, 'abort')]);
+    if (signal.aborted) return;
+    runRest(options, context);
+    await createFlowControl(defaults, signal);
+  };
+  await Promise.all([created, keepDefaults(defaults, signal), startRest()]);
 }
 
-function runOthers(options: ControllersOptions, context: ControllerContext): void {
+function runForPods(options: ControllersOptions, context: ControllerContext): void {
   const master = clientAs(options, masterUser);
-  runLocalApiServices(context, master);
-  runDangling(context, master);
   runServiceAddresses(context, master, options.serviceRange ?? (() => null));
   if (options.checkApiService !== undefined) runAvailability(context, master, options.checkApiService);
-  if (options.checkPolicy !== undefined) runPolicyChecks(context, options.checkPolicy);
   runAggregation(context);
   runDefaultAccounts(context);
   runRootCa(context, options.rootCa);
   if (options.accountTokens !== undefined) runTokenSecrets(context, options.rootCa, options.accountTokens);
   if (options.certificates !== undefined) runCertificates(context, options.certificates);
+  runQuotas(context);
+  runVolumeProtection(context);
+}
+
+function runRest(options: ControllersOptions, context: ControllerContext): void {
+  const master = clientAs(options, masterUser);
+  runLocalApiServices(context, master);
+  runDangling(context, master);
+  if (options.checkPolicy !== undefined) runPolicyChecks(context, options.checkPolicy);
   runBootstrapTokens(context);
   runNamespaceDeletion(context);
   runGarbageCollection(context);
-  runQuotas(context);
   runPodEnds(context);
   runFinishedJobs(context);
-  runVolumeProtection(context);
 }

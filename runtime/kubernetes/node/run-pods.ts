@@ -21,6 +21,7 @@ import { CriError } from './engine/cri-error.ts';
 import { keepRoom } from './keep-room.ts';
 import type { RunPodsOptions } from './pod-parts.ts';
 import { openPodParts, type PodParts } from './pod-parts.ts';
+import { FirstRounds } from './pods/first-rounds.ts';
 import { PlannedStop } from './pods/planned-stop.ts';
 import { followEngine } from './pods/pod-engine.ts';
 import { expireTokens } from './pods/read-sources.ts';
@@ -55,7 +56,7 @@ export function runPods(options: RunPodsOptions) {
   const { meters, podEngine } = parts;
   const stuck = new StuckPods(parts.tell, clock.now);
   const planned = new PlannedStop({ ...parts, pods: parts.allPods, onResume: onChange });
-  const queue = openPodQueue(options, parts, stuck, planned);
+  const { queue, firstPods } = openPodQueue(options, parts, stuck, planned);
   void expireTokens({ ...parts, keyIds: options.tokenKeyIds });
   const all = () => meters.relist(podEngine.all());
   void followEngine({ ...parts, podEngine: { ...podEngine, all } });
@@ -72,6 +73,7 @@ export function runPods(options: RunPodsOptions) {
       ...unkeptData(),
       ...parts.held.warnings().map((text) => problemOf('PodsAwaitQuorum', thisNode, text)),
     ],
+    firstPods,
     use,
     planned,
     stats,
@@ -86,8 +88,10 @@ function openPodQueue(options: RunPodsOptions, parts: PodParts, stuck: StuckPods
   const { findPod, meters, ends, images } = parts;
   const ready = Promise.all([pods.synced, services.synced]);
   const pace = pacer();
+  const earlier = podsWithFiles(directories);
+  const first = new FirstRounds(earlier);
   const work = (uid: string): Promise<void> =>
-    ready.then(() => syncPod({ parts, queue, pace, planned }, uid));
+    ready.then(() => syncPod({ parts, queue, pace, planned }, uid)).finally(() => first.ended(uid));
   const queue = openWorkQueue({
     clock,
     workers,
@@ -119,8 +123,8 @@ function openPodQueue(options: RunPodsOptions, parts: PodParts, stuck: StuckPods
       queue.add(metadata.uid ?? '');
     }
   });
-  for (const uid of [...podsWithFiles(directories), ...(options.csi?.pods() ?? [])]) queue.add(uid);
-  return queue;
+  for (const uid of [...earlier, ...(options.csi?.pods() ?? [])]) queue.add(uid);
+  return { queue, firstPods: first.done };
 }
 
 /**

@@ -48,6 +48,7 @@ import { nodeClients } from './node-clients.ts';
 import { isShuttingDown } from './pods/is-shutting-down.ts';
 import type { PodDirectories } from './pods/paths.ts';
 import { PodFreezer } from './pods/pod-freezer.ts';
+import { podsWithFiles } from './pods/remove-leftovers.ts';
 import { readKernelFile } from './pressure/kernel-files.ts';
 import { EngineGuard } from './repair/engine-guard.ts';
 import { type RunningPods, runPods } from './run-pods.ts';
@@ -122,6 +123,7 @@ export type RunningNode = ReturnType<typeof startNode>;
 interface NodeState {
   readonly copy: LocalCopy;
   readonly quorum: Quorum;
+  readonly isResuming: boolean;
   readonly network: PromiseWithResolvers<NodeNetwork>;
   version: string;
   problem: string;
@@ -159,6 +161,7 @@ export function startNode(options: NodeOptions) {
   const state: NodeState = {
     copy: kept.copy,
     quorum,
+    isResuming: !hasPodNetwork(paths.network) && podsWithFiles(directoriesOf(paths)).length > 0,
     network: Promise.withResolvers(),
     version: '',
     problem: 'the container engine is starting',
@@ -180,6 +183,7 @@ export function startNode(options: NodeOptions) {
     connected: null,
   };
   let pods: RunningPods | null = null;
+  const firstPods = Promise.withResolvers<void>();
   const onHealth = (problem: string): void => {
     state.problem = problem;
     if (problem === '') log.info('the container engine answers again');
@@ -190,6 +194,7 @@ export function startNode(options: NodeOptions) {
     for (let attempt = 1; !signal.aborted; attempt += 1) {
       try {
         pods = await start(options, engine, state, signal);
+        firstPods.resolve(pods.firstPods);
         void followEngineHealth({ engine, onChange: onHealth, clock, signal });
         return options.onChange();
       } catch (error) {
@@ -206,6 +211,10 @@ export function startNode(options: NodeOptions) {
   return {
     /** Resolves when the node's network runs. Its informers may sync later. */
     network: state.network.promise,
+    /** Whether the machine has just booted, and has had pods before. */
+    isResuming: state.isResuming,
+    /** Resolves when those pods, or else the first pod, have started as far as they can. */
+    firstPods: firstPods.promise,
     volumeDrivers: state.volumeDrivers,
     /** The version of the engine, for example `containerd://1.7.24`; '' while it does not answer. */
     engineVersion: () => state.version,
@@ -359,7 +368,7 @@ async function start(
 async function connect(
   options: NodeOptions,
   engine: CriClient,
-  state: Pick<NodeState, 'copy' | 'quorum' | 'network' | 'version'>,
+  state: Pick<NodeState, 'copy' | 'quorum' | 'isResuming' | 'network' | 'version'>,
   signal: AbortSignal,
 ) {
   const { server, paths, observe, members = allOnline, ranges, clock, log } = options;
@@ -377,6 +386,7 @@ async function connect(
   const context = { ...clients, nodeName: own.name, directories, ask, copy, quorum, clock, log, signal };
   const objects = followObjects({
     ...context,
+    isResuming: state.isResuming,
     addressDirectory: path.join(path.dirname(paths.network), 'addresses'),
     hostAddresses: () => (observe() ?? own).addresses,
   });

@@ -17,10 +17,13 @@ const minFree = { share: 0.05, bytes: 2 ** 30 };
 const imageFacts = hasFileSlots ? '' : devicePaths.imageFacts;
 const imagePaths = { ...diskPaths, imageFacts, hasQuotas: devicePaths.hasQuotas };
 
+export function hasFurtherDisks({ disks = [] }: NodeSettings, paths = imagePaths): boolean {
+  return existsSync(paths.imageFacts) && disks.length + readDiskRecords(paths.pods).length > 0;
+}
+
 /** Call this before containerd is requested, whose unit waits for the disks. */
-export function requestDisks({ disks = [] }: NodeSettings, paths = imagePaths): void {
-  if (existsSync(paths.imageFacts) && disks.length + readDiskRecords(paths.pods).length > 0)
-    writeFileDurably(paths.request, JSON.stringify(disks));
+export function requestDisks(node: NodeSettings, paths = imagePaths): void {
+  if (hasFurtherDisks(node, paths)) writeFileDurably(paths.request, JSON.stringify(node.disks ?? []));
 }
 
 export function requestQuotas({ addQuotas = false }: NodeSettings, paths = imagePaths): void {

@@ -5,6 +5,7 @@ const defaultPort = 7080;
 
 export const statusPage = {
   name: 'status-page',
+  startsAfterPods: true,
   folder: 'summary/page',
   summary: 'Show without a login whether the site works',
   example: 'trivet enable status-page',

@@ -4,7 +4,7 @@ import { createLog } from '../../../base/logging/log.ts';
 import { fakeClock } from '../../../testing/fake-clock.ts';
 import { resources } from '../../client/object-ref.ts';
 import { openCluster, testService } from '../testing/open-cluster.ts';
-import { createDefaults, createNamespaces } from './bootstrap.ts';
+import { createDefaults, createFlowControl, createNamespaces } from './bootstrap.ts';
 
 t.test('createDefaults changes nothing when it runs again, and two calls can run in parallel', async (t) => {
   const { client } = await openCluster(t);
@@ -18,7 +18,8 @@ t.test('createDefaults changes nothing when it runs again, and two calls can run
     log: createLog(() => {}),
     kubernetesService,
   };
-  await Promise.all([createDefaults(options, signal), createDefaults(options, signal)]);
+  const createAll = () => createDefaults(options, signal).then(() => createFlowControl(options, signal));
+  await Promise.all([createAll(), createAll()]);
   const versions = async (): Promise<readonly unknown[]> => {
     const lists = await Promise.all(
       Object.values(resources).map((resource) => client.list<unknown>({ ...resource, namespace: '' })),
@@ -28,7 +29,7 @@ t.test('createDefaults changes nothing when it runs again, and two calls can run
   };
   const before = await versions();
   t.ok(before.length > 100);
-  await createDefaults(options, signal);
+  await createAll();
   t.same(await versions(), before);
 });
 

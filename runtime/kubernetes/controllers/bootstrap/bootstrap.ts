@@ -74,8 +74,13 @@ export async function createDefaults(options: BootstrapOptions, signal: AbortSig
       createMissing(client, resources.priorityClasses, object as unknown as ApiObject),
     );
     await installLocalClass(client);
-    await installFlowControl(client);
   });
+}
+
+/** Resolves when the flow control objects exist, or when `signal` aborts. Call it after `createDefaults`. */
+export function createFlowControl(options: BootstrapOptions, signal: AbortSignal): Promise<void> {
+  const client = patientClient(options.client, options.clock, signal);
+  return untilDone(options, signal, () => installFlowControl(client));
 }
 
 /** Updates the Service of the API once, so that pods no longer reach a lost member through it. */
@@ -95,7 +100,7 @@ export async function keepDefaults(options: BootstrapOptions, signal: AbortSigna
       await installService(options);
       await installExtensionAuthentication(options);
       if (waitedMilliseconds % namespacesMilliseconds !== 0) return;
-      // In the first round, `createDefaults` has just done this.
+      // In the first round, `createDefaults` and `createFlowControl` do this.
       if (waitedMilliseconds > 0) {
         await installNamespaces(client);
         await installFlowControl(client);

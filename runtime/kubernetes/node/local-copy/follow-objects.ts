@@ -23,6 +23,7 @@ export interface FollowObjectsOptions
     Pick<NodeContext, 'nodeName' | 'hostAddresses' | 'clock' | 'log' | 'signal'> {
   readonly copy: LocalCopy;
   readonly quorum: Quorum;
+  readonly isResuming?: boolean;
   /** The directory in which the network plugin records the addresses of pods. */
   readonly addressDirectory: string;
 }

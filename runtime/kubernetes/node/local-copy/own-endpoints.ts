@@ -22,6 +22,8 @@ export interface OwnEndpointsOptions
   readonly slices: Informer<EndpointSlice>;
   readonly copy: Pick<LocalCopy, 'state' | 'confirmed'>;
   readonly quorum: Pick<Quorum, 'isLost' | 'listen'>;
+  /** After a boot, the stored endpoints are outdated too, until the controllers have started. */
+  readonly isResuming?: boolean;
 }
 
 /** After an outage, even slow controllers have updated the endpoints within this time. */
@@ -32,7 +34,7 @@ export function followOwnEndpoints(options: OwnEndpointsOptions) {
   const { nodeName, pods, services, slices, copy, quorum, clock, signal } = options;
   const views = { pods: informerView(pods), slices: informerView(slices) };
   const observed = new Map<string | undefined, ObservedPod>();
-  let isActive = false;
+  let isActive = options.isResuming === true;
   let isDue = false;
   let cancelEnd = (): void => {};
   const withStatus = (pod: ApiObject): ApiObject => {

@@ -46,12 +46,14 @@ export function startNode({ server, clock, log }: NodeOptions) {
     signal: ending.signal,
   });
   const runner = new PodRunner(client);
+  const firstPods = Promise.withResolvers<void>();
   const policies = site.plan.hazard === 'definition' ? informers.of(networkPolicies) : null;
   void site.every(1, () => {
     if (!pods.hasSynced() || policies?.hasSynced() === false || ending.signal.aborted) return;
     for (const container of machine.containers.values())
       container.isBlocked = !!policies?.lister.all().length;
     runner.step(pods.lister.all());
+    if (machine.containers.size > 0) firstPods.resolve();
   });
   return {
     network: Promise.resolve({
@@ -61,6 +63,8 @@ export function startNode({ server, clock, log }: NodeOptions) {
       informers,
       ask,
     }),
+    isResuming: machine.containers.size === 0 && !!machine.disk.find('/var/lib/kubelet/pods')?.entries?.size,
+    firstPods: firstPods.promise,
     volumeDrivers: runner.drivers,
     engineVersion: () => 'model://1',
     problem: () => '',
