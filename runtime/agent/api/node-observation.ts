@@ -15,6 +15,7 @@ import type {
   NodeObservation,
   ObservedCondition,
 } from '../../kubernetes/controllers/nodes/node-object.ts';
+import { readCpuLayout } from '../../kubernetes/node/cpus/reserved-cpus.ts';
 import { type MachineState, readMachineState } from '../../kubernetes/node/pressure/machine-state.ts';
 import { diskShortage, memoryShortage, processShortage } from '../../kubernetes/node/pressure/shortage.ts';
 import { kubernetesVersion } from './kubernetes-version.ts';
@@ -56,7 +57,7 @@ export function observeMachine(
     containerRuntime: engineVersion,
     failureDomain: member.failureDomain ?? '',
     capacity,
-    allocatable: planAllocatable(capacity, settings).allocatable,
+    allocatable: planAllocatable(capacity, settings, readCpuLayout()).allocatable,
     devices,
     marks: {
       labels: { ...settings.labels, ...own.labels },
@@ -69,7 +70,7 @@ export function observeMachine(
 /** Returns full sentences about settings of this machine that are not in force. */
 export function settingsWarnings(dataDirectory: string, settings: NodeSettings): readonly string[] {
   return [
-    ...planAllocatable(measureCapacity(dataDirectory, settings), settings).warnings,
+    ...planAllocatable(measureCapacity(dataDirectory, settings), settings, readCpuLayout()).warnings,
     ...sysctlWarnings((file) => readOrEmpty(file) || null),
   ];
 }

@@ -26,3 +26,13 @@ t.test('planAllocatable warns about a reserve that leaves nothing, and uses the 
   t.same(allocatable, planAllocatable(capacity, {}).allocatable);
   t.match(warnings, [/node\.reserved\.memory is 4Gi/]);
 });
+
+t.test('planAllocatable leaves out the reserved CPUs, unless the machine has no others', async (t) => {
+  const all = [0, 1, 2, 3];
+  const cpusWith = (cpu: number) =>
+    planAllocatable(capacity, { reserved: { cpu } }, { all, cores: [[1], [2], [3]] }).allocatable.cpus;
+  t.strictSame([cpusWith(0.5), cpusWith(1.5)], [3, 2.5]);
+  const { allocatable, warnings } = planAllocatable(capacity, {}, { all, cores: [] });
+  t.equal(allocatable.cpus, 3.9);
+  t.match(warnings, [/kernel.reservedCpus covers all CPUs/]);
+});

@@ -6,6 +6,7 @@ import type { NodeSettings } from '../../config/node-schema.ts';
 import { canonicalQuantity } from '../../kubernetes/api/schemas/quantity.ts';
 import type { NodeCapacity } from '../../kubernetes/controllers/nodes/node-object.ts';
 import { bytesOf, milliOf } from '../../kubernetes/node/container/resources.ts';
+import { type CpuLayout, readCpuLayout } from '../../kubernetes/node/cpus/reserved-cpus.ts';
 
 /** As in a kubelet's default configuration. */
 const defaultMaxPods = 110;
@@ -19,7 +20,7 @@ export function measureCapacity(
 ): NodeCapacity {
   const { blocks, bsize } = statfsSync(dataDirectory);
   return {
-    cpus: os.availableParallelism(),
+    cpus: readCpuLayout()?.all.length ?? os.availableParallelism(),
     memoryBytes: os.totalmem(),
     storageBytes: blocks * bsize,
     pods: witness ? 0 : maxPods,
@@ -44,6 +45,7 @@ export function readHugePages(directory: string): Readonly<Record<string, number
 export function planAllocatable(
   capacity: NodeCapacity,
   { reserved = {}, witness }: NodeSettings,
+  layout: CpuLayout | null = null,
 ): { readonly allocatable: NodeCapacity; readonly warnings: readonly string[] } {
   const warnings: string[] = [];
   const subtract = (field: keyof typeof reserved, total: number, usual: number): number => {
@@ -59,9 +61,15 @@ export function planAllocatable(
   };
   const { cpus, memoryBytes, storageBytes, hugePageBytes = {} } = capacity;
   const hugeBytes = Object.values(hugePageBytes).reduce((sum, bytes) => sum + bytes, 0);
+  // Pods may request only the CPUs that are not reserved, so that each Guaranteed pod that fits gets its own.
+  const exclusive = layout?.cores.flat().length;
+  if (exclusive === 0 && !witness)
+    warnings.push(
+      'kernel.reservedCpus covers all CPUs of this machine, so no pod gets CPUs alone: set a smaller value, or use a machine with more CPUs.',
+    );
   const allocatable = {
     ...capacity,
-    cpus: subtract('cpu', cpus, defaultReserve.cpus),
+    cpus: Math.min(subtract('cpu', cpus, defaultReserve.cpus), exclusive || cpus),
     memoryBytes: subtract('memory', memoryBytes - hugeBytes, defaultReserve.memoryBytes),
     storageBytes: subtract('storage', storageBytes, storageBytes * defaultReserve.diskShare),
   };

@@ -13,6 +13,7 @@ import type { LiveConfig } from '../../config/live-config.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import { type NodeObservation, quantitiesOf } from '../../kubernetes/controllers/nodes/node-object.ts';
 import { readMaxProcesses } from '../../kubernetes/node/container/process-limits.ts';
+import { readCpuLayout } from '../../kubernetes/node/cpus/reserved-cpus.ts';
 import { CopyFiles } from '../../kubernetes/node/local-copy/copy-files.ts';
 import type { NodeOptions, ObservedNode, RunningNode } from '../../kubernetes/node/start-node.ts';
 import { diskWarnings, requestDisks, requestQuotas } from '../../machine/disks/request-disks.ts';
@@ -111,6 +112,7 @@ function nodeOptionsOf(context: ComponentContext): NodeOptions {
     machine: {
       memoryBytes: os.totalmem(),
       maxProcesses: readMaxProcesses(os.totalmem()),
+      cpuLayout: readCpuLayout(),
       hasUnifiedGroups: existsSync('/sys/fs/cgroup/cgroup.controllers'),
     },
   };

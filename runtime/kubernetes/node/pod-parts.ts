@@ -7,8 +7,9 @@ import type { EndpointSlice } from '../api/schemas/generated/types/api-discovery
 import type { ApiClient } from '../client/api-client.ts';
 import type { Informer } from '../client/machinery/informer.ts';
 import { PodAdmission } from './admission/pod-admission.ts';
-import type { Machine } from './container/resources.ts';
+import { exclusiveCpusOf, type Machine } from './container/resources.ts';
 import type { NodeContext } from './context.ts';
+import { ExclusiveCpus } from './cpus/exclusive-cpus.ts';
 import type { CsiGate } from './csi/gate.ts';
 import type { GrantDevices } from './devices/device-grant.ts';
 import type { NamedDevices } from './devices/named/named-devices.ts';
@@ -110,6 +111,7 @@ export interface RunPodsOptions
 export function openPodParts(options: RunPodsOptions, onChange: (uid: string) => void) {
   const context = openContext(options, onChange);
   const { api, copy, directories, clock, log, engine, allPods, meters } = context;
+  const layout = options.node().machine.cpuLayout;
   const records = new PodRecords(clock.now, meters.podStarted);
   const sources = new VolumeSources(context);
   const tokens = new PodTokens(api, clock.now);
@@ -132,6 +134,8 @@ export function openPodParts(options: RunPodsOptions, onChange: (uid: string) =>
     problems: new StartProblems(clock.now),
     /** Null without cgroups v2. */
     ceilings: options.node().machine.hasUnifiedGroups ? new MemoryCeilings(context) : null,
+    /** Null if no pod can have CPUs alone. */
+    cpus: layout?.cores.length ? new ExclusiveCpus({ ...context, layout }) : null,
     pluginGate: openPluginGate(context),
     shimGroups: new ShimGroups(engine, allPods),
     stopLimit: new Semaphore(stopsAtOnce),
@@ -147,7 +151,12 @@ function openContext(options: RunPodsOptions, onChange: (uid: string) => void) {
   const meters = openWorkMeters(clock.now);
   const engine = meters.engine(options.engine);
   const allocatable = () => node().allocatable;
-  const sizes = new PodSizes({ pods: () => pods.lister.all(), allocatable, now: clock.now });
+  const sizes = new PodSizes({
+    pods: () => pods.lister.all(),
+    allocatable,
+    exclusiveCpusOf: ({ spec }) => exclusiveCpusOf(spec, node().machine),
+    now: clock.now,
+  });
   const allPods = () => pods.lister.all().map((pod) => sizes.sized(pod));
   return {
     ...options,

@@ -4,6 +4,7 @@ import { setImmediate } from 'node:timers/promises';
 import type { openWorkQueue } from '../client/machinery/work-queue.ts';
 import { linkLogs } from './logs/log-links.ts';
 import { allContainersOf, lastRun, type ObservedPod } from './plan/observed.ts';
+import { isFinal } from './plan/phase.ts';
 import { type PodAction, planPod } from './plan/plan-pod.ts';
 import type { PodParts } from './pod-parts.ts';
 import { observePod } from './pods/observe-pod.ts';
@@ -36,6 +37,8 @@ export async function syncPod({ parts, queue, pace, planned }: SyncContext, uid:
     // The API may have answered during the observation, and may no longer have this pod.
     if (copy.state !== state) continue;
     if (held.holds(seen)) return;
+    if (isFinal(seen.pod.status?.phase) && !seen.containers.some((one) => one.state === 'running'))
+      await parts.cpus?.release(uid);
     parts.notices.tellNew(seen);
     linkLogs(directories, seen, log);
     parts.statuses.put(uid, seen);
@@ -69,6 +72,7 @@ async function forgetPod(parts: PodParts, uid: string): Promise<void> {
     parts.runs,
   ];
   for (const memory of memories) memory.forget(uid);
+  await parts.cpus?.release(uid);
   await parts.volumes.release(uid);
   await removeLeftovers(parts.directories, uid, parts.ask);
 }

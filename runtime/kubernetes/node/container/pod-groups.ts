@@ -6,7 +6,15 @@
 import type { Pod, PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { qosClassOf } from '../../apiserver/kinds/core/pods/qos-class.ts';
 import { podUsage } from '../../apiserver/kinds/quota/pod-usage.ts';
-import { bytesOf, milliOf, quotaOf, quotaPeriod, sharesOf } from './resources.ts';
+import {
+  bytesOf,
+  exclusiveCpusOf,
+  type Machine,
+  milliOf,
+  quotaOf,
+  quotaPeriod,
+  sharesOf,
+} from './resources.ts';
 
 export interface PodGroup {
   readonly path: string;
@@ -28,6 +36,7 @@ export function groupsFor(
   { metadata, spec = { containers: [] } }: Pod,
   others: readonly Pod[],
   allocatable: Readonly<Record<string, string>>,
+  machine: Pick<Machine, 'cpuLayout'> = {},
 ): readonly PodGroup[] {
   const burstable = [spec, ...others.map((one) => one.spec ?? { containers: [] })]
     .filter((one) => qosClassOf(one) === 'Burstable')
@@ -42,7 +51,7 @@ export function groupsFor(
     },
     { path: '/kubepods/besteffort', settings: { 'cpu.weight': weightOf(0) } },
     { path: '/kubepods/burstable', settings: { 'cpu.weight': weightOf(burstable) } },
-    { path: cgroupOf(spec, metadata?.uid ?? ''), settings: settingsOf(spec) },
+    { path: cgroupOf(spec, metadata?.uid ?? ''), settings: settingsOf(spec, machine) },
   ];
 }
 
@@ -50,10 +59,11 @@ export function groupsFor(
  * Returns the limits and the weight of a pod's cgroup. Without a limit of its own, a pod has one only if
  * each of its containers has one.
  */
-function settingsOf(spec: PodSpec): Readonly<Record<string, string>> {
+function settingsOf(spec: PodSpec, machine: Pick<Machine, 'cpuLayout'>): Readonly<Record<string, string>> {
   const totals = totalsOf(spec);
+  const hasQuota = areLimited(spec, 'cpu') && exclusiveCpusOf(spec, machine).size === 0;
   // A limit of 0 means no limit.
-  const quota = areLimited(spec, 'cpu') ? quotaOf(milliOf(totals['limits.cpu'])) : 0;
+  const quota = hasQuota ? quotaOf(milliOf(totals['limits.cpu'])) : 0;
   return {
     'cpu.weight': weightOf(milliOf(totals['requests.cpu'])),
     'cpu.max': `${quota || 'max'} ${quotaPeriod}`,

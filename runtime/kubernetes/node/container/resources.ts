@@ -3,6 +3,8 @@
 import { nanosOf } from '../../api/quantities.ts';
 import type { Container, PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { qosClassOf } from '../../apiserver/kinds/core/pods/qos-class.ts';
+import { wantedCpus } from '../cpus/plan-cpus.ts';
+import type { CpuLayout } from '../cpus/reserved-cpus.ts';
 
 /** The priority of `system-cluster-critical`. The priority of `system-node-critical` is higher. */
 export const criticalPriority = 2_000_000_000;
@@ -19,6 +21,13 @@ export interface Machine {
   readonly hasUnifiedGroups: boolean;
   /** The kernel's limit of processes and threads. Missing if cgroups cannot limit them. */
   readonly maxProcesses?: number | undefined;
+  /** Null or missing if the image reserves no CPUs. */
+  readonly cpuLayout?: CpuLayout | null;
+}
+
+/** Returns the number of CPUs that each container of the pod has alone on this machine, by its name. */
+export function exclusiveCpusOf(spec: PodSpec | undefined, { cpuLayout }: Pick<Machine, 'cpuLayout'>) {
+  return wantedCpus(cpuLayout?.cores.length ? spec : undefined);
 }
 
 /** A container without a limit of its own has that of the whole pod. */
@@ -31,12 +40,13 @@ export function withPodLimits(spec: PodSpec | undefined, container: Container): 
   };
 }
 
-export function resourcesOf(spec: PodSpec, container: Container, { memoryBytes, hasUnifiedGroups }: Machine) {
+export function resourcesOf(spec: PodSpec, container: Container, machine: Machine) {
+  const { memoryBytes, hasUnifiedGroups } = machine;
   const { limits = {}, requests = {} } = withPodLimits(spec, container).resources ?? {};
   return {
     cpuPeriod: quotaPeriod,
-    /** 0 for no limit. */
-    cpuQuota: quotaOf(milliOf(limits.cpu)),
+    /** 0 for no limit. A quota could pause a container although its own CPUs are idle. */
+    cpuQuota: exclusiveCpusOf(spec, machine).has(container.name) ? 0 : quotaOf(milliOf(limits.cpu)),
     cpuShares: sharesOf(milliOf(requests.cpu ?? limits.cpu)),
     /** 0 for no limit. */
     memoryLimitInBytes: bytesOf(limits.memory),

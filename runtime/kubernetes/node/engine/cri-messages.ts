@@ -113,6 +113,7 @@ const table = {
     cpuShares: 'int64 3',
     memoryLimitInBytes: 'int64 4',
     oomScoreAdj: 'int64 5',
+    cpusetCpus: 'string 6',
     hugepageLimits: 'repeated HugepageLimit 8',
     unified: 'map<string,string> 9',
   },

@@ -30,6 +30,8 @@ export interface ContainerStart extends SecurityOptions {
   readonly mounts: readonly CriDraft<'Mount'>[];
   readonly devices: readonly CriDraft<'Device'>[];
   readonly machine: Machine;
+  /** The CPUs that the container may use. Default: those of its pod. */
+  readonly cpuset?: string | undefined;
   /** The node's resources for pods. The container's use of its huge pages is limited. */
   readonly allocatable: Readonly<Record<string, string>>;
 }
@@ -62,6 +64,7 @@ export function containerConfig(start: ContainerStart): CriDraft<'ContainerConfi
     linux: {
       resources: {
         ...resourcesOf(spec, container, start.machine),
+        ...(start.cpuset && { cpusetCpus: start.cpuset }),
         hugepageLimits: hugePageLimits(withPodLimits(spec, container), start.allocatable),
       },
       securityContext: {

@@ -98,7 +98,7 @@ async function gather(parts: PodParts, { seen: { pod }, container, sandbox }: St
 }
 
 async function configure(
-  { node, directories }: PodParts,
+  { node, directories, cpus }: PodParts,
   { seen, sandbox, restarts, shortRuns }: Start,
   context: MountContext,
   image: Image,
@@ -120,6 +120,7 @@ async function configure(
     image,
     machine,
     allocatable,
+    cpuset: cpus?.cpusetOf(pod.metadata?.uid ?? '', container.name),
     targetId: targetOf(seen, container),
     profileDirectory: path.join(directories.kubelet, 'seccomp'),
     devices: blockDevices(context),

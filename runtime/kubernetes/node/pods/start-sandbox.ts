@@ -41,7 +41,7 @@ export async function startSandbox(parts: PodParts, pod: Pod, attempt: number): 
     await parts.startSources.read(pod, parts.services.lister.all()),
     'sandbox',
   );
-  const groups = machine.hasUnifiedGroups ? groupsFor(pod, parts.pods(), allocatable) : [];
+  const groups = machine.hasUnifiedGroups ? groupsFor(pod, parts.pods(), allocatable, machine) : [];
   const shimGroup = await parts.shimGroups.join(pod);
   const config = sandboxOnThisMachine(pod, { attempt, shimGroup }, paths.logs, dnsAddress);
   try {
@@ -51,6 +51,7 @@ export async function startSandbox(parts: PodParts, pod: Pod, attempt: number): 
       );
     for (const group of withProcessLimits(groups, machine)) await ask({ operation: 'makeCgroup', ...group });
     await parts.ceilings?.limit(pod);
+    await parts.cpus?.prepare(pod);
     const runtimeHandler = await handlerOf(apiOrCopy, pod);
     await parts.startLimit.take(() => engine.runPodSandbox({ config, runtimeHandler }));
   } catch (error) {

@@ -51,7 +51,8 @@ async function changeGroups(parts: PodParts, { pod, containers, sizing }: Observ
     const usedBytes = readGroupMemory(cgroupOf(spec, pod.metadata?.uid ?? ''))?.workingBytes ?? 0;
     if (memoryLimitOf(spec) !== memoryLimitOf(oldSpec)) requireFit('the pod', usedBytes, memoryLimitOf(spec));
     const others = parts.pods().filter(({ metadata }) => metadata?.uid !== pod.metadata?.uid);
-    for (const group of groupsFor(pod, others, allocatable)) await ask({ operation: 'makeCgroup', ...group });
+    for (const group of groupsFor(pod, others, allocatable, machine))
+      await ask({ operation: 'makeCgroup', ...group });
     await parts.ceilings?.limit(pod);
   }
   for (const { containerId, linux } of updates) await engine.updateContainerResources({ containerId, linux });

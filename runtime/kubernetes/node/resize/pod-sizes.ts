@@ -12,6 +12,7 @@ interface Options {
   /** All pods that are assigned to this node. */
   readonly pods: () => readonly Pod[];
   readonly allocatable: () => Readonly<Record<string, string>>;
+  readonly exclusiveCpusOf?: (pod: Pod) => ReadonlyMap<string, number>;
   /** Monotonic milliseconds. */
   readonly now: () => number;
 }
@@ -110,7 +111,12 @@ export class PodSizes {
 
   /** @param served the UIDs of the pods that count with their new size */
   #findShortage(pod: Pod, allocated: PodSize, served?: ReadonlySet<string | undefined>): Postponed | null {
-    const { pods, allocatable } = this.#options;
+    const { pods, allocatable, exclusiveCpusOf } = this.#options;
+    if (!isDeepStrictEqual(exclusiveCpusOf?.(pod), exclusiveCpusOf?.(withSize(pod, allocated))))
+      return {
+        reason: 'Infeasible',
+        message: 'Exclusive CPUs cannot change in a running pod: replace the pod.',
+      };
     const others = pods().filter(
       ({ metadata, status }) => metadata?.uid !== pod.metadata?.uid && !isFinal(status?.phase),
     );

@@ -15,6 +15,7 @@
 static const char *const settings[] = {
     "cpu.max",    "cpu.weight", "memory.high",      "memory.low",      "memory.max",
     "memory.min", "pids.max",   "memory.oom.group", "memory.swap.max", "cgroup.kill",
+    "cpuset.cpus",
 };
 
 /* The controllers that pods use, if the kernel has them. */
@@ -60,7 +61,7 @@ static bool check_settings(json_t *wanted, struct problem *problem) {
     if (index == count) {
       return fail(problem, EINVAL,
                   "makeCgroup: \"settings\" cannot have \"%.100s\". It may have cpu.max, cpu.weight,"
-                  " memory.{high,low,max,min,oom.group,swap.max}, cgroup.kill and pids.max",
+                  " memory.{high,low,max,min,oom.group,swap.max}, cgroup.kill, cpuset.cpus and pids.max",
                   name);
     }
     if (!json_is_string(value)) {
