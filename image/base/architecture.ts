@@ -43,8 +43,8 @@ export interface Architecture {
   readonly console: string;
   /** Serial consoles that only some machines have; the kernel ignores missing ones. */
   readonly otherConsoles: readonly string[];
-  /** The Debian packages of the kernels: `cloud` for virtual machines, `full` with every driver. */
-  readonly kernelPackages: { readonly cloud: string; readonly full: string };
+  /** The kernels' packages: `cloud` for virtual machines, `full` with every driver, `rt` for real time. */
+  readonly kernelPackages: Readonly<Record<'cloud' | 'full' | 'rt', string>>;
 }
 
 export interface ElfFacts {
@@ -99,7 +99,11 @@ const table: Readonly<Record<ArchitectureName, Architecture>> = {
     hasBios: true,
     console: 'ttyS0',
     otherConsoles: [],
-    kernelPackages: { cloud: 'linux-image-cloud-amd64', full: 'linux-image-amd64' },
+    kernelPackages: {
+      cloud: 'linux-image-cloud-amd64',
+      full: 'linux-image-amd64',
+      rt: 'linux-image-rt-amd64',
+    },
   },
   arm64: {
     name: 'arm64',
@@ -126,7 +130,11 @@ const table: Readonly<Record<ArchitectureName, Architecture>> = {
     console: 'ttyAMA0',
     // The console of EC2 machines.
     otherConsoles: ['ttyS0'],
-    kernelPackages: { cloud: 'linux-image-cloud-arm64', full: 'linux-image-arm64' },
+    kernelPackages: {
+      cloud: 'linux-image-cloud-arm64',
+      full: 'linux-image-arm64',
+      rt: 'linux-image-rt-arm64',
+    },
   },
 };
 

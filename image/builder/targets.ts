@@ -42,7 +42,7 @@ export type TargetName = 'cloud' | 'generic' | 'raspberry-pi' | 'raspberry-pi-5'
 /** With `pi-firmware`, the firmware of a Raspberry Pi 5 starts the kernel without a boot loader. */
 export type BootChain = 'systemd-boot' | 'u-boot' | 'pi-firmware';
 /** `cloud` is Debian's small kernel for virtual machines, `full` has every driver. */
-export type KernelFlavour = 'cloud' | 'full';
+export type KernelFlavour = 'cloud' | 'full' | 'rt';
 
 const efiSystemPartition = 'c12a7328-f81f-11d2-ba4b-00a0c93ec93b';
 

@@ -2,6 +2,7 @@
 import { addonModules } from '../../../runtime/components/needs.ts';
 import { canonical, type ModuleIndex, moduleName } from '../root/module-index.ts';
 import type { ModuleList, Platform } from '../root/module-list.ts';
+import type { ExternalModule } from '../root/modules.ts';
 import {
   below,
   type DriverClass,
@@ -10,6 +11,7 @@ import {
   otherSubsystems,
   pathsOf,
 } from './classes.ts';
+import { moduleFields } from './module-fields.ts';
 
 export interface DriverChoice extends ModuleList {
   /** The names of the root's further modules. */
@@ -60,4 +62,25 @@ export function chooseDrivers(
     },
     loadedAtBoot: own.filter((name) => !cards.includes(name)),
   };
+}
+
+/**
+ * Returns the names of the external modules and of those that they need. udev loads a module when its device
+ * appears, so only those `withoutDevices` must be loaded at boot.
+ */
+export function describeExternal(modules: readonly ExternalModule[], index: ModuleIndex) {
+  const needed = modules.flatMap(({ name, content }) => {
+    const wordsOf = (field: string) =>
+      moduleFields(content, field)
+        .join(' ')
+        .match(/[\w-]+/g) ?? [];
+    return [
+      name,
+      ...wordsOf('depends'),
+      ...wordsOf('softdep').filter((one) => index.files.has(canonical(one))),
+    ];
+  });
+  const hasDevices = ({ content }: ExternalModule): boolean =>
+    moduleFields(content, 'alias').some((alias) => /^(?!devname:)\S+:/.test(alias));
+  return { needed, withoutDevices: modules.filter((one) => !hasDevices(one)).map(({ name }) => name) };
 }

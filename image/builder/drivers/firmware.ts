@@ -2,17 +2,11 @@
 import { existsSync } from 'node:fs';
 import { readFile, realpath } from 'node:fs/promises';
 import path from 'node:path';
-import { readElf, readSections } from '../../base/formats/elf/file.ts';
+import { moduleFields } from './module-fields.ts';
 
 /** Returns paths relative to the root, from the `.modinfo` of a decompressed module. */
 export function declaredFirmware(module: Buffer): readonly string[] {
-  const section = readSections(readElf(module)!).find(({ name }) => name === '.modinfo');
-  if (section === undefined) return [];
-  return module
-    .toString('latin1', section.fileOffset, section.fileOffset + section.sizeBytes)
-    .split('\0')
-    .filter((field) => field.startsWith('firmware='))
-    .map((field) => field.replace('firmware=', 'usr/lib/firmware/'));
+  return moduleFields(module, 'firmware').map((name) => `usr/lib/firmware/${name}`);
 }
 
 /** Returns the sources of the declared files that one of the trees has, by their paths in the root. */

@@ -8,7 +8,7 @@ import { moduleName } from '../root/module-index.ts';
 import { readModuleList } from '../root/module-list.ts';
 import { filesOf, readModuleIndex, selectModules } from '../root/modules.ts';
 import { Additions } from './additions.ts';
-import { chooseDrivers } from './choose-drivers.ts';
+import { chooseDrivers, describeExternal } from './choose-drivers.ts';
 import { type DriverClass, driverClassNames } from './classes.ts';
 import { findFirmware } from './firmware.ts';
 
@@ -21,17 +21,17 @@ type Part = DriverClass | 'firmware';
 export async function provideDrivers(context: BuildContext) {
   const { plan, cache, tools, packageTree, extraTree } = context;
   const index = await readModuleIndex(cache, tools, packageTree);
-  const choice = chooseDrivers(
-    plan,
-    index,
-    await readModuleList(plan, plan.extraModules),
-    plan.recipeModules,
-  );
+  const external = plan.hasExternalDrivers
+    ? await (await import('./external/external-modules.ts')).provideExternalModules(context)
+    : [];
+  const { needed, withoutDevices } = describeExternal(external, index);
+  const list = await readModuleList(plan, [...plan.extraModules, ...needed]);
+  const choice = chooseDrivers(plan, index, list, [...new Set([...plan.recipeModules, ...withoutDevices])]);
   const namesOf = (parts: readonly Part[]): readonly string[] => [
     ...choice.names,
     ...parts.flatMap((part) => (part === 'firmware' ? [] : choice.classes[part])),
   ];
-  const modules = await selectModules(cache, tools, packageTree, namesOf(driverClassNames));
+  const modules = await selectModules(cache, tools, packageTree, namesOf(driverClassNames), external);
   const firmwareOf = async (parts: readonly Part[]): Promise<Record<string, string>> => {
     if (!parts.includes('firmware') || plan.firmwarePackages.length === 0) return {};
     const found = Object.entries(await findFirmware(filesOf(modules, namesOf(parts)), [packageTree]));
@@ -73,7 +73,7 @@ export async function provideDrivers(context: BuildContext) {
         async (kept) => ({
           lackingDrivers: leftOutOf(kept),
           ...(await make({
-            modules: await selectModules(cache, tools, packageTree, namesOf(kept)),
+            modules: await selectModules(cache, tools, packageTree, namesOf(kept), external),
             // Firmware is left out last, so every class has its firmware.
             firmware: await firmwareOf(kept.length > 0 ? [...kept, 'firmware'] : []),
             loadedAtBoot: choice.loadedAtBoot,

@@ -114,8 +114,18 @@ function hasDigest(sha256: string): Input['isIntact'] {
 }
 
 function debianPackages(lock: InputLock): readonly Package[] {
-  const ofHosts = Object.values(lock.hosts).flatMap(({ tools, compiler }) => [...tools, ...compiler]);
-  const all = [...devicePackages(lock), ...lock.libraries, ...ofHosts, ...(lock.kustomize?.packages ?? [])];
+  const ofHosts = Object.values(lock.hosts).flatMap(({ tools, compiler, kbuild = [] }) => [
+    ...tools,
+    ...compiler,
+    ...kbuild,
+  ]);
+  const all = [
+    ...devicePackages(lock),
+    ...lock.libraries,
+    ...(lock.headers ?? []),
+    ...ofHosts,
+    ...(lock.kustomize?.packages ?? []),
+  ];
   return [...new Map(all.map((item) => [item.sha256, item])).values()];
 }
 

@@ -39,6 +39,7 @@ import {
 import type { Package } from './package.ts';
 import { resolveRequest } from './request.ts';
 import { resolvePackages } from './resolve.ts';
+import { resolveDriverPackages, resolveHeaders, resolveKbuild } from './resolve-drivers.ts';
 import { resolveFirmware } from './resolve-firmware.ts';
 import { unpackPackages } from './unpack.ts';
 
@@ -55,8 +56,15 @@ export async function provideInputs(options: InputOptions) {
     options.lockFile === null ? await resolveAll(options) : await takeFrom(options.lockFile, options);
   const { dates, libraries } = lock;
   if (!hasSecurityUpdates(lock)) options.warn(noSecurityWarning);
-  const { tools, compiler } = lock.hosts[hostArchitecture.name]!;
-  const all = [...devicePackages(lock), ...tools, ...compiler, ...libraries];
+  const { tools, compiler, kbuild = [] } = lock.hosts[hostArchitecture.name]!;
+  const all = [
+    ...devicePackages(lock),
+    ...tools,
+    ...compiler,
+    ...libraries,
+    ...kbuild,
+    ...(lock.headers ?? []),
+  ];
   await using jobs = new SideJobs();
   // Offline, one error lists all missing packages.
   const first = await fetchPackages(cache, offline ? all : [...compiler, ...libraries], { offline, dates });
@@ -127,14 +135,17 @@ async function resolveAll(options: InputOptions): Promise<InputLock> {
       images.push({ name: image.name, packages: [...(await resolvePackages(target, cache, names))] });
   }
   images.push(...(await resolveAddonPackages(target, cache)));
+  const ofDrivers = packagesBeyond(await resolveDriverPackages(target, options), all);
+  const kernel = plan.hasExternalDrivers ? await resolveHeaders(target, base, options) : null;
   return {
     format: 1,
     image: { name: plan.name, version: plan.version, architecture: plan.architecture.name },
     base: [...base, ...(await resolveBare(base, options)), ...(await resolveFirmware(options))],
-    extra: [...packagesBeyond(all, base)],
+    extra: [...packagesBeyond(all, base), ...ofDrivers],
     images,
-    hosts: await resolveHosts(options),
+    hosts: await resolveHosts(options, kernel?.kbuildName),
     libraries: await resolveRequest(cache, librariesRequest(plan.architecture), offline),
+    ...(kernel && { headers: kernel.headers }),
     dates,
     npm: await readNpmInputs(checkout, plan.architecture),
   };
@@ -157,11 +168,15 @@ async function resolveBare(
 }
 
 /** Also resolves the programs for the other kind of host, so that the lock file works there too. */
-async function resolveHosts(options: InputOptions): Promise<Lock['hosts']> {
+async function resolveHosts(options: InputOptions, kbuildName?: string): Promise<Lock['hosts']> {
   const hosts: Lock['hosts'] = {};
   for (const name of architectureNames) {
     try {
-      hosts[name] = await resolveHost(architectureOf(name), options);
+      const host = architectureOf(name);
+      hosts[name] = {
+        ...(await resolveHost(host, options)),
+        ...(kbuildName && { kbuild: await resolveKbuild(host, kbuildName, options) }),
+      };
     } catch (error) {
       // A company's mirror often has only one architecture.
       if (name === hostArchitecture.name || !(error instanceof BuildError)) throw error;
@@ -209,12 +224,21 @@ async function takeFrom(file: string, options: InputOptions): Promise<InputLock>
       'lock',
       `The lock file ${file} lacks the packages for the recipe's installer: build once without --lock.`,
     );
-  const needed = [...plan.featurePackages, ...(plan.overlays.length > 0 ? [overlayTools] : [])];
+  const needed = [
+    ...plan.featurePackages,
+    ...plan.driverPackages,
+    ...(plan.overlays.length > 0 ? [overlayTools] : []),
+  ];
   const lacking = needed.find((name) => ![...tools, ...lock.extra].some((item) => item.name === name));
   if (lacking !== undefined)
     throw new BuildError(
       'lock',
       `The lock file ${file} lacks ${lacking}, which the recipe's settings need: build once without --lock.`,
+    );
+  if (plan.hasExternalDrivers && lock.hosts[hostArchitecture.name]?.kbuild === undefined)
+    throw new BuildError(
+      'lock',
+      `The lock file ${file} lacks the packages that compile kernel.drivers on ${hostArchitecture.name}: build once without --lock.`,
     );
   for (const one of plan.images)
     if (debianPackagesOf(one) && !lock.images.some(({ name }) => name === one.name))
@@ -227,6 +251,7 @@ async function takeFrom(file: string, options: InputOptions): Promise<InputLock>
     options.warn(`${file} does not pin ${name}, which images need, so Debian's current one is used`);
   const libraries = await completeLibraries(lock.libraries, file, options);
   const { node: _node, kernel: _kernel, ...inputs } = { ...lock, base: [...lock.base, ...bare], libraries };
+  if (!plan.hasExternalDrivers) delete inputs.headers;
   if (plan.firmwarePackages.some((name) => !lock.base.some((item) => item.name === name)))
     options.warn(`${file} lacks packages with firmware, and so does the image: build once without --lock`);
   const hasBackports = lock.base.some(
@@ -236,6 +261,11 @@ async function takeFrom(file: string, options: InputOptions): Promise<InputLock>
     throw new BuildError(
       'lock',
       `The lock file ${file} has another kernel than kernel.backports asks for: build once without --lock.`,
+    );
+  if (lock.kernel.includes('-rt-') !== (plan.kernelFlavour === 'rt'))
+    throw new BuildError(
+      'lock',
+      `The lock file ${file} has another kernel than kernel.flavour asks for: build once without --lock.`,
     );
   const locked = lock.hosts[hostArchitecture.name];
   if (locked !== undefined) locked.tools = await addGrub(locked.tools, hostArchitecture, options);

@@ -42,7 +42,12 @@ const applicationSchema = z.strictObject({
 
 export type ApplicationLock = z.infer<typeof applicationSchema> & Pick<Lock, 'dates'>;
 
-const hostSchema = z.strictObject({ tools: z.array(packageSchema), compiler: z.array(packageSchema) });
+const hostSchema = z.strictObject({
+  tools: z.array(packageSchema),
+  compiler: z.array(packageSchema),
+  /** The programs that compile `kernel.drivers`. */
+  kbuild: z.array(packageSchema).optional(),
+});
 
 const lockSchema = z.strictObject({
   format: z.literal(1),
@@ -56,6 +61,8 @@ const lockSchema = z.strictObject({
   hosts: z.partialRecord(z.enum(architectureNames), hostSchema),
   /** Debian packages with the headers and static libraries of the compiled programs. */
   libraries: z.array(packageSchema),
+  /** The kernel's headers, if the recipe has `kernel.drivers`. */
+  headers: z.array(packageSchema).optional(),
   /** When each archive's lists were signed. A build without security updates has only the main archive. */
   dates: z.partialRecord(packageSchema.shape.archive, z.iso.datetime()).optional(),
   /**

@@ -18,6 +18,8 @@ export async function warnAboutPackages(
       (name) =>
         `packages: ${name} belongs to the base system, which has only the files that Trivet needs: use its other programs from a container image`,
     );
+  for (const name of recipe.packages.filter((one) => one.endsWith('-dkms')))
+    warnings.push(`packages: ${name} has only the sources of a driver: move it to kernel.drivers`);
   const context = { files: recipe.files.map(({ path }) => path), createsAccounts: true };
   return [
     ...warnings,

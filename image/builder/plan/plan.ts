@@ -25,6 +25,7 @@ import type { ParsedRecipe } from '../recipe/parse.ts';
 import { type KernelFlavour, type Target, targetOf } from '../targets.ts';
 import { keyFingerprintLine } from '../updates/key-fingerprint.ts';
 import { boardParts, type PlannedOverlay, planOverlays } from './board-parts.ts';
+import { driverPackagesOf, kernelWordsOf, nvidiaParts, reservedCpuParts } from './kernel-parts.ts';
 import { networkParts } from './network-parts.ts';
 import { joinParts, type PlannedLink } from './optional-parts.ts';
 
@@ -66,6 +67,10 @@ export interface ImagePlan {
   readonly extraModules: readonly string[];
   /** The modules in `kernel.modules`, which are also loaded at boot. */
   readonly recipeModules: readonly string[];
+  /** Whether the recipe has `kernel.drivers`. */
+  readonly hasExternalDrivers: boolean;
+  /** The packages of `kernel.drivers`. They are taken without their dependencies. */
+  readonly driverPackages: readonly string[];
   /** The packages from which the image takes microcode, and the firmware of its modules. */
   readonly firmwarePackages: readonly string[];
   /** How the data partition is encrypted. Absent if it is not encrypted. */
@@ -114,7 +119,12 @@ export function planImage(
   };
   const { name, version } = imageNameOf(recipe, builderVersion, architecture);
   const sizes = sizesOf(recipe, target, architecture);
-  const parts = joinParts([networkParts(recipe, target), boardParts(recipe.board, target.name)]);
+  const parts = joinParts([
+    networkParts(recipe, target),
+    boardParts(recipe.board, target.name),
+    nvidiaParts(recipe.kernel, architecture),
+    reservedCpuParts(recipe.kernel),
+  ]);
   const kernelFlavour = recipe.kernel.flavour ?? target.kernelFlavour;
   const { encrypt } = recipe.data;
   return {
@@ -147,6 +157,8 @@ export function planImage(
       enabled && !recipe.node?.witness ? addon : [],
     ),
     recipeModules: recipe.kernel.modules,
+    hasExternalDrivers: recipe.kernel.drivers.length > 0,
+    driverPackages: driverPackagesOf(recipe.kernel),
     firmwarePackages: recipe.kernel.firmware ? firmwarePackages(target.name, architectureName) : [],
     extraModules: [
       ...recipe.kernel.modules,
@@ -158,6 +170,7 @@ export function planImage(
     ...(encrypt === undefined ? {} : { dataEncryption: encrypt }),
     commandLine: commandLine(recipe.console ?? target.consoles(architecture), [
       ...target.kernelWords,
+      ...kernelWordsOf(recipe.kernel),
       recipe.kernel.commandLine.trim(),
     ]),
     // Under a BIOS, the TPM would give the key of the data to any system.

@@ -37,6 +37,8 @@ export function mapPaths(written: Written, change: (name: string) => string): Wr
   if (moved.has('files')) moved.set('files', moveSources(moved.get('files')));
   const board = moved.get('board') as Written | undefined;
   if (board?.overlays !== undefined) moved.set('board', { ...board, overlays: moveSources(board.overlays) });
+  const kernel = moved.get('kernel') as Written | undefined;
+  if (kernel?.drivers !== undefined) moved.set('kernel', { ...kernel, drivers: moveSources(kernel.drivers) });
   if (moved.has('registries')) moved.set('registries', changeEach(moved.get('registries'), 'ca', move));
   if (moved.has('images')) {
     const moveFolder = (field: string) => (value: unknown) =>

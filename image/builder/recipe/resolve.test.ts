@@ -71,3 +71,19 @@ t.test('resolveRecipe puts the CA of a registry into the configuration of the im
   t.same(parse(planImage(await resolve('ca.pem'), '1').configuration).registries, [{ host: 'a.lan', ca }]);
   await t.rejects(resolve('a.txt'), { message: /a\.txt must be a certificate/ });
 });
+
+t.test('resolveRecipe records the digest of a driver’s folder, and refuses another folder', async (t) => {
+  const file = path.join(
+    t.testdir({ drivers: { grabber: { Kbuild: '' } }, grabber: { Kbuild: '' } }),
+    'r.yaml',
+  );
+  const resolve = (recipe: string) => resolveRecipe(parseRecipe(recipe, 'r.yaml'), file);
+  const head = 'name: a\narchitecture: x86_64\ntarget: cloud\n';
+  const resolved = await resolve(`${head}kernel: { flavour: rt, drivers: [{ source: drivers/grabber }] }`);
+  const written = formatResolvedRecipe(resolved, planImage(resolved, '1.0'));
+  t.match(parse(written).kernel, { flavour: /^rt$/, drivers: [{ source: /^grabber$/, digest: /^sha256:/ }] });
+  await t.resolves(resolve(written));
+  writeFileSync(path.join(file, '../grabber/Kbuild'), 'changed');
+  await t.rejects(resolve(written), /kernel.drivers: the folder grabber has the digest/);
+  await t.rejects(resolve(`${head}kernel: { drivers: [{ source: none }] }`), /none cannot be read/);
+});

@@ -6,11 +6,13 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { stringify } from 'yaml';
+import { messageOf } from '../../../runtime/base/message-of.ts';
 import { findCaFault, isCaFile, type Registry } from '../../../runtime/config/registries-schema.ts';
 import { BuildError } from '../../base/build-error.ts';
 import { archiveDigest } from '../containers/archive-digest.ts';
 import { projectDigest, withoutOwnFiles } from '../containers/node/project-files.ts';
-import { folderDigest } from '../containers/read-folder.ts';
+import { folderDigest, readFolder, treeDigest } from '../containers/read-folder.ts';
+import type { RecipeDriver } from './drivers-schema.ts';
 import type { FileContent } from './file-schema.ts';
 import type { RecipeImage } from './images-schema.ts';
 import type { ParsedRecipe } from './parse.ts';
@@ -30,6 +32,8 @@ export async function resolveRecipe({ recipe, written }: ParsedRecipe, file: str
   const certificates = await Array.fromAsync(recipe.certificates, (one) => certificateText(one, directory));
   const registries = await Array.fromAsync(recipe.registries, (one) => withCaText(one, directory));
   const overlays = await Array.fromAsync(recipe.board?.overlays ?? [], (one) => withContent(one, directory));
+  const drivers = await Array.fromAsync(recipe.kernel.drivers, (one) => pinDriver(one, directory));
+  const kernel = drivers.length > 0 && { kernel: { ...(written.kernel as object), drivers } };
   // Leave out `keys`, because its directory may exist only where the image was built. Leave out `extends`,
   // because the extended recipe is merged already.
   const { keys: _keys, extends: _extends, ...rest } = written;
@@ -39,7 +43,24 @@ export async function resolveRecipe({ recipe, written }: ParsedRecipe, file: str
     ...(certificates.length === 0 ? {} : { certificates }),
     ...(registries.length === 0 ? {} : { registries }),
   };
-  return withImages({ recipe: { ...recipe, ...lists }, written: { ...rest, ...lists } }, images);
+  return withImages({ recipe: { ...recipe, ...lists }, written: { ...rest, ...lists, ...kernel } }, images);
+}
+
+/** A folder of sources is too large to embed. It must be beside the recipe when the image is built again. */
+async function pinDriver(driver: RecipeDriver, directory: string): Promise<RecipeDriver> {
+  if (typeof driver === 'string') return driver;
+  const folder = path.resolve(directory, driver.source);
+  const digest = await readFolder(folder)
+    .then(treeDigest)
+    .catch((cause) => {
+      const message = `kernel.drivers: ${folder} cannot be read (${messageOf(cause)}): correct "source", which is a folder relative to the recipe.`;
+      throw new BuildError('recipe', message, { cause });
+    });
+  if ((driver.digest ?? digest) === digest) return { source: path.basename(folder), digest };
+  throw new BuildError(
+    'recipe',
+    `kernel.drivers: the folder ${driver.source} has the digest ${digest}, but the recipe requires ${driver.digest}: use the folder from which the image was built, or remove "digest".`,
+  );
 }
 
 export function withImages({ recipe, written }: ParsedRecipe, images: RecipeImage[]): ParsedRecipe {

@@ -24,6 +24,7 @@ import { type TargetName, targetNames } from '../targets.ts';
 import { boardSchema } from './board-schema.ts';
 import { chartsSchema, kustomizeSchema, manifestsSchema } from './charts-schema.ts';
 import { composeSchema } from './compose-schema.ts';
+import { driversSchema } from './drivers-schema.ts';
 import { fileSchema } from './file-schema.ts';
 import { guestAgentNames } from './guest-agents.ts';
 import { imageSchema, shipSchema } from './images-schema.ts';
@@ -181,10 +182,18 @@ export const recipeFields = z.strictObject({
         .default('')
         .describe('Added to the kernel’s command line.'),
       flavour: z
-        .enum(['cloud', 'full'])
+        .enum(['cloud', 'full', 'rt'])
         .optional()
         .describe(
-          '`cloud` is small and for virtual machines, `full` has all drivers. The default depends on the target.',
+          '`cloud` is small and for virtual machines, `full` has all drivers, and `rt` is `full` with real-time scheduling. The default depends on the target.',
+        ),
+      reservedCpus: z
+        .int()
+        .min(0)
+        .max(64)
+        .optional()
+        .describe(
+          'The number of CPUs that run the system and its interrupts. Guaranteed pods with whole CPUs get the others alone. With 0, all share all CPUs. Default: 1 for the flavour `rt`, otherwise 0.',
         ),
       backports: z
         .boolean()
@@ -204,6 +213,7 @@ export const recipeFields = z.strictObject({
         .describe(
           'Kernel modules in addition to those of the target, such as `i2c-dev`. They are loaded at boot, those for disks and watchdogs in the initrd.',
         ),
+      drivers: driversSchema,
       moduleSets: z
         .array(z.enum(moduleSetNames))
         .default([])

@@ -35,6 +35,7 @@ export interface ComposeOptions extends BuildContext {
 }
 
 const documentation = /^usr\/share\/(doc|man|info|lintian|locale|bash-completion|bug)\b/;
+const driverSources = /^usr\/src\//;
 
 /**
  * Fills `output`, which must not exist yet. Most files in it are hard links into the cache, so they must not
@@ -74,9 +75,14 @@ export async function composeRoot(options: ComposeOptions): Promise<void> {
  */
 async function addExtraPackages(options: ComposeOptions, extraTree: string): Promise<void> {
   const { output, plan } = options;
-  const all = (await listTree(extraTree)).filter((file) => !documentation.test(file));
+  const all = (await listTree(extraTree)).filter(
+    (file) => !documentation.test(file) && !(plan.hasExternalDrivers && driverSources.test(file)),
+  );
   const files = withoutUnusedFirmware(all, plan);
   for (const file of files) await placeCopy(output, file, path.join(extraTree, file), { shared: true });
+  // A library of these packages may be found only through such a link.
+  for (const link of plan.links.filter((one) => /\.so\.\d+$/.test(one.path)))
+    await placeLink(output, link.path.slice(1), link.target);
   await addLibraries(output, files, [options.packageTree], plan.architecture);
   if (!files.some((file) => file.startsWith('usr/lib/sysusers.d/'))) return;
   for (const file of ['etc/passwd', 'etc/group', 'etc/shadow']) {

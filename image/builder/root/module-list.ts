@@ -66,13 +66,11 @@ function selects(
 ): boolean {
   const place = `${target.name}/${architecture.name}`;
   const fitting = ['all', target.name, architecture.name, place];
-  if (kernelFlavour === 'full') fitting.push('full');
+  // The real-time kernel has the drivers of the full one.
+  const flavour = kernelFlavour === 'rt' ? 'full' : (kernelFlavour ?? 'cloud');
+  if (flavour === 'full') fitting.push('full');
   if (!target.needsBackports) fitting.push(`stable/${architecture.name}`);
   if (dataEncryption !== undefined)
-    fitting.push(
-      'encrypted',
-      `encrypted/${architecture.name}`,
-      `encrypted/${kernelFlavour ?? 'cloud'}/${architecture.name}`,
-    );
+    fitting.push('encrypted', `encrypted/${architecture.name}`, `encrypted/${flavour}/${architecture.name}`);
   return fitting.includes(selector);
 }

@@ -1,10 +1,11 @@
 /** Selects kernel modules by name, with all their dependencies, and decompresses them. */
-import { createHash } from 'node:crypto';
+import { createHash, hash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { readdir, readFile, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { BuildError } from '../../base/build-error.ts';
 import { type Cache, cached, cacheKey } from '../../base/cache/cache.ts';
+import { withModuleSignature } from '../signing/module-signature.ts';
 import { runTool, type Tools } from '../tools/tools.ts';
 import {
   canonical,
@@ -15,7 +16,7 @@ import {
   parseDependencies,
   parseIndex,
 } from './module-index.ts';
-import { placeCopy, placeDirectory } from './place.ts';
+import { placeCopy, placeDirectory, placeText } from './place.ts';
 import { listTree } from './select.ts';
 
 export interface KernelModules {
@@ -31,6 +32,16 @@ export interface KernelModules {
   readonly pathOf: (name: string) => string | undefined;
 }
 
+/** A module from outside the kernel. It replaces the kernel's module of the same name. */
+export interface ExternalModule {
+  readonly name: string;
+  readonly content: Buffer;
+  readonly signature: Uint8Array;
+}
+
+/** Lists the signatures of the external modules again, so that a rebuild without keys finds them. */
+export const signaturesFile = 'updates/signatures.txt';
+
 /**
  * Provides the named modules and their dependencies from a tree of unpacked packages, which must contain
  * exactly one kernel.
@@ -40,12 +51,29 @@ export async function selectModules(
   tools: Tools,
   packageTree: string,
   names: readonly string[],
+  external: readonly ExternalModule[] = [],
 ): Promise<KernelModules> {
   const kernelVersion = await kernelVersionOf(packageTree);
-  const key = cacheKey({ kernel: await kernelKey(tools, packageTree), names });
-  const tree = await cached(cache, 'modules', key, async (output) =>
-    unpackModules(tools, packageTree, await readModuleIndex(cache, tools, packageTree), names, output),
-  );
+  const signed = external.flatMap(({ content, signature }) => [
+    hash('sha256', content),
+    hash('sha256', signature),
+  ]);
+  const key = cacheKey({
+    kernel: await kernelKey(tools, packageTree),
+    names,
+    ...(signed.length > 0 && { signed }),
+  });
+  const tree = await cached(cache, 'modules', key, async (output) => {
+    await placeExternal(moduleDirectory(output, kernelVersion), external);
+    const ofKernel = names.filter((name) => !external.some((one) => one.name === canonical(name)));
+    await unpackModules(
+      tools,
+      packageTree,
+      await readModuleIndex(cache, tools, packageTree),
+      ofKernel,
+      output,
+    );
+  });
   const directory = moduleDirectory(tree, kernelVersion);
   const dependencies = parseDependencies(await readFile(path.join(directory, 'modules.dep'), 'utf8'));
   const byName = new Map([...dependencies.keys()].map((file) => [moduleName(file), file] as const));
@@ -93,9 +121,17 @@ export async function readModuleIndex(cache: Cache, tools: Tools, packageTree: s
 /** A kernel contains its package's version, so it also identifies its modules. */
 async function kernelKey(tools: Tools, packageTree: string): Promise<string> {
   const kernel = kernelFileOf(packageTree, await kernelVersionOf(packageTree), 'vmlinuz');
-  const hash = createHash('sha256');
-  for (const file of [kernel, path.join(tools.tree, 'usr/bin/kmod')]) hash.update(await readFile(file));
-  return cacheKey(hash.digest('hex'));
+  const digest = createHash('sha256');
+  for (const file of [kernel, path.join(tools.tree, 'usr/bin/kmod')]) digest.update(await readFile(file));
+  return cacheKey(digest.digest('hex'));
+}
+
+async function placeExternal(directory: string, modules: readonly ExternalModule[]): Promise<void> {
+  if (modules.length === 0) return;
+  for (const { name, content, signature } of modules)
+    await placeText(directory, `updates/${name}.ko`, withModuleSignature(content, signature));
+  const lines = modules.map(({ signature }) => `${Buffer.from(signature).toString('base64')}\n`);
+  await placeText(directory, signaturesFile, lines.join(''));
 }
 
 async function unpackModules(

@@ -15,10 +15,13 @@ import type { Progress } from '../../base/progress.ts';
 import { buildImage } from '../../builder/build.ts';
 import { signatureName } from '../../builder/disk/sums.ts';
 import { sha256OfFile } from '../../builder/disk/write-disk.ts';
+import { type Lock, readLock } from '../../builder/packages/lock.ts';
 import type { BuildReport } from '../../builder/report.ts';
+import { moduleDirectory, signaturesFile } from '../../builder/root/modules.ts';
 import { publicKeyFile, readPublicKey } from '../../builder/signing/key-files.ts';
 import { reuseSignatures } from '../../builder/signing/reuse-signatures.ts';
 import type { Signer } from '../../builder/signing/signer.ts';
+import { runTool } from '../../builder/tools/tools.ts';
 import type { BootPartition } from '../inspect/boot-partition.ts';
 import { type ImageFile, pathBesideImage, readOptional } from '../inspect/image-file.ts';
 import { inspectKeys } from '../inspect/signatures.ts';
@@ -45,8 +48,9 @@ export async function checkRebuild(options: RebuildOptions): Promise<CheckResult
   for (const file of [recipeFile, lockFile])
     if (!existsSync(file))
       return failed(name, `there is no ${file}`, "copy it from the build's output directory");
-  const signer = await takeSigner(options, options.boot);
+  const { boot } = options;
   return runCheck(name, async () => {
+    const signer = await takeSigner(options, boot, await readLock(lockFile));
     const outputDirectory = path.join(options.workDirectory, 'image');
     await mkdir(outputDirectory, { recursive: true });
     const report = await buildImage({
@@ -85,7 +89,8 @@ function adviceFor(image: ImageFile, commit: string): string {
   return 'check out the commit of Trivet that built the image; if the result still differs, the image was not built from these sources';
 }
 
-async function takeSigner({ image, tools, rootFile }: RebuildOptions, boot: BootPartition): Promise<Signer> {
+async function takeSigner(options: RebuildOptions, boot: BootPartition, lock: Lock): Promise<Signer> {
+  const { image, tools, rootFile } = options;
   const { updateRoot, updateKey } = await readDescription(tools, rootFile);
   const signature = await readOptional(path.join(image.directory, signatureName));
   const { kind } = await inspectKeys(image, boot);
@@ -96,8 +101,15 @@ async function takeSigner({ image, tools, rootFile }: RebuildOptions, boot: Boot
     enrolment: boot.enrolment!,
     programs: boot.programs.map(({ content }) => content),
     fileSignatures: [...(signature === null ? [] : [signature]), ...signaturesOfCopies(boot.copies)],
+    moduleSignatures: lock.headers === undefined ? [] : await readModuleSignatures(options, lock.kernel),
     updateRoot: updateRoot as SignedDocument | undefined,
   });
+}
+
+async function readModuleSignatures({ tools, rootFile }: RebuildOptions, kernelVersion: string) {
+  const file = path.join(moduleDirectory('/', kernelVersion), signaturesFile);
+  const { stdout } = await runTool(tools, 'dump.erofs', ['--cat', `--path=${file}`, rootFile]);
+  return (stdout.match(/\S+/g) ?? []).map((line) => Buffer.from(line, 'base64'));
 }
 
 /** Returns none for a damaged file. The rebuilt boot partition then differs. */

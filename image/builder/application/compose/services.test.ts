@@ -291,3 +291,46 @@ services:
   t.notMatch(JSON.stringify(container), /privileged/);
   t.has(find('Deployment zigbee'), { spec: { strategy: { type: 'Recreate' } } });
 });
+
+const nvidia = 'kernel: { drivers: [nvidia-kernel-dkms] }';
+
+t.test('both forms of a request for GPUs become a device with a name', async (t) => {
+  const { find, pod, warnings } = await openCompose(t).render(
+    `services:
+  all: { image: a:1, gpus: all }
+  same: { image: a:1, deploy: { resources: { reservations: { devices: [{ capabilities: [gpu] }] } } } }
+  two: { image: a:1, gpus: [{ driver: nvidia, count: 2 }] }
+  third: { image: a:1, gpus: [{ device_ids: ["2"] }] }
+`,
+    nvidia,
+  );
+  t.strictSame(warnings, []);
+  const deviceOf = (key: string) =>
+    find(`ConfigMap trivet-device-${devicesOfContainer(listAt(pod(key), 'containers')[0])}`).data;
+  const expected = (files: string, shares = '1') => {
+    const path = `/dev/nvidiactl /dev/nvidia-uvm /dev/nvidia-uvm-tools ${files}`;
+    return { path, namespaces: 'default', shares };
+  };
+  t.strictSame(['all', 'same', 'two', 'third'].map(deviceOf), [
+    expected('/dev/nvidia[0-9]*', '2'),
+    expected('/dev/nvidia[0-9]*', '2'),
+    expected('/dev/nvidia0 /dev/nvidia1'),
+    expected('/dev/nvidia2'),
+  ]);
+  t.notMatch(JSON.stringify(pod('all')), /"privileged"/);
+  t.has(find('Deployment all'), { spec: { strategy: { type: 'Recreate' } } });
+});
+
+t.test('a request for GPUs that no machine could grant is refused', async (t) => {
+  for (const [gpus, pattern, fields = nvidia] of [
+    ['all', /line 1: services.a.gpus: the image has no driver.*nvidia-kernel-dkms/, ''],
+    ['some', /services.a.gpus.*: write "all", or a number/],
+    ['[{ count: 0 }]', /gpus\[0\].count: write "all", or a number/],
+    ['[{ driver: amd }]', /gpus\[0\].driver: .*\/dev\/dri/],
+    ['[{ device_ids: [GPU-3a23c669] }]', /gpus\[0\].device_ids\[0\]: .*a UUID belongs to one machine/],
+    ['[{ count: 1, device_ids: ["0"] }]', /either count or device_ids/],
+    ['[{ capabilities: [graphics] }]', /pods get only gpu, compute/],
+    ['[{ options: { a: b } }]', /write only driver, count/],
+  ] as const)
+    await t.rejects(openCompose(t).render(`services: { a: { image: a:1, gpus: ${gpus} } }`, fields), pattern);
+});

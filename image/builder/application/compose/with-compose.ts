@@ -40,6 +40,10 @@ export async function withCompose(
     name: recipe.name,
     site: {
       ...siteOf(recipe.addons, recipe.cluster?.address, true),
+      // A Linux host has its own drivers, and a folder of sources may be any driver.
+      lacksNvidiaDriver:
+        recipe.target !== 'linux' &&
+        !recipe.kernel.drivers.some((one) => typeof one !== 'string' || one.startsWith('nvidia-')),
       timeZone: recipe.node?.timeZone,
       hasOnlyProject:
         [recipe.manifests, recipe.charts, recipe.kustomize].every(({ length }) => length === 0) &&

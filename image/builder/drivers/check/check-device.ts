@@ -1,6 +1,6 @@
 /** Compares what a device needs with the modules and the firmware that an image's initrd and root get. */
 import type { ImagePlan } from '../../plan/plan.ts';
-import { closure, type ModuleIndex, moduleName } from '../../root/module-index.ts';
+import { canonical, closure, type ModuleIndex, moduleName } from '../../root/module-index.ts';
 import { readModuleList } from '../../root/module-list.ts';
 import { chooseDrivers } from '../choose-drivers.ts';
 import type { Device } from './device-list.ts';
@@ -42,7 +42,11 @@ export interface Verdict {
 
 /** Returns what a build of the plan contains, if its partitions have room for everything. */
 export async function driversOfPlan(plan: ImagePlan, index: ModuleIndex): Promise<ImageDrivers> {
-  const list = await readModuleList(plan, plan.extraModules);
+  // The recipe may name modules of `kernel.drivers`, which this check does not compile.
+  const ofKernel = plan.extraModules.filter(
+    (name) => !plan.hasExternalDrivers || index.files.has(canonical(name)),
+  );
+  const list = await readModuleList(plan, ofKernel);
   const { names, classes, stages, bootDrivers } = chooseDrivers(plan, index, list, plan.recipeModules);
   return {
     root: [...names, ...Object.values(classes).flat()],

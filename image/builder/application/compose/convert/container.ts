@@ -5,6 +5,7 @@ import { listAt, objectAt } from '../../../../../runtime/kubernetes/api/objects/
 import type { ComposeService } from '../load/model.ts';
 import { type Conversion, unlessEmpty } from './conversion.ts';
 import { addDevices } from './devices.ts';
+import { addGpus } from './gpus.ts';
 import { HiddenWords } from './hidden-words.ts';
 import { reportIgnored } from './other-keys.ts';
 import { type Member, type PodGroup, sidecarsOf } from './pod-groups.ts';
@@ -43,7 +44,7 @@ export function containerOf(member: Member, group: PodGroup, volumes: PodVolumes
     restartPolicy: sidecarsOf(group).includes(member) ? 'Always' : undefined,
     ...probes,
     lifecycle: lifecycle.postStart || lifecycle.preStop ? lifecycle : undefined,
-    resources: resourcesOf(service, addDevices(conversion, member)),
+    resources: resourcesOf(service, { ...addDevices(conversion, member), ...addGpus(conversion, member) }),
     securityContext: { runAsUser, runAsGroup, ...securityOf(conversion, member) },
     stdin: service.stdin_open || undefined,
     tty: service.tty || undefined,

@@ -10,6 +10,8 @@ export interface ComposeSite {
   /** `machines`: the addon load-balancer has no addresses of its own. `none`: it is off. */
   readonly publishing: 'floating' | 'machines' | 'none';
   readonly clusterAddress: string | undefined;
+  /** Whether the site is known to have no driver for `gpus`. */
+  readonly lacksNvidiaDriver?: boolean;
   /** The time zone of schedules. Default: UTC. */
   readonly timeZone?: string | undefined;
   /** Whether the site is known to get no objects besides those of the project. */

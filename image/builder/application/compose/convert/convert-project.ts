@@ -3,6 +3,7 @@
 import { nameLabel } from '../../../../../runtime/kubernetes/api/compose-names.ts';
 import { addClaim, claimsIn, classOf, reportMissingClaims, tiedGroups } from './claims.ts';
 import { unlessEmpty } from './conversion.ts';
+import { gpuRequestsOf } from './gpus.ts';
 import { orderOneTime, sharingOf } from './one-time-order.ts';
 import { reportOtherKeys } from './other-keys.ts';
 import { podOf } from './pod.ts';
@@ -87,7 +88,11 @@ function mustNotOverlap(group: PodGroup, inputs: PodInputs): boolean {
   return (
     group.hasHostNetwork ||
     group.members.some(
-      (member) => member.service.privileged || member.service.devices?.length || hasHostPort(member),
+      (member) =>
+        member.service.privileged ||
+        member.service.devices?.length ||
+        gpuRequestsOf(member.service).length > 0 ||
+        hasHostPort(member),
     ) ||
     mountsOf(group, inputs).some(
       ({ source }) => source.kind === 'claim' || (source.kind === 'volume' && !('emptyDir' in source.volume)),

@@ -14,11 +14,11 @@ const implemented =
   dns_search dns_opt volumes volumes_from tmpfs secrets configs devices depends_on healthcheck deploy mem_limit
   mem_reservation cpus shm_size stop_grace_period stop_signal privileged read_only init tty stdin_open cap_add
   cap_drop security_opt sysctls ulimits domainname pid ipc post_start pre_stop develop
-  profiles env_file label_file extends`);
+  gpus profiles env_file label_file extends`);
 
 /** The service would not do its job without these keys. */
 const refused: Readonly<Record<string, string>> = {
-  'gpus runtime': 'Trivet has no other container runtimes. Remove it, or move this service to manifests.',
+  runtime: 'Trivet has no other container runtimes. Remove it. For NVIDIA’s GPUs, write "gpus: all".',
   'use_api_socket provider models':
     'this needs Docker’s engine, which the machines do not have. Remove the service.',
   pre_start: 'write the step as a service of its own, and wait for it with "service_completed_successfully".',
@@ -83,7 +83,8 @@ function reportService(conversion: Conversion, name: string, service: ComposeSer
   reportIgnored(conversion, [...at, 'deploy', 'restart_policy'], deploy?.restart_policy, 'condition', again);
   for (const [kind, amounts] of Object.entries(deploy?.resources ?? {})) {
     const place = [...at, 'deploy', 'resources', kind];
-    if (amounts.devices !== undefined) conversion.refuse([...place, 'devices'], refusals.get('gpus')!);
+    if (kind === 'limits' && amounts.devices !== undefined)
+      conversion.refuse([...place, 'devices'], 'move it to "reservations".');
     reportIgnored(conversion, place, amounts, 'cpus memory devices', 'Remove it.');
   }
   for (const [network, use] of Object.entries(service.networks ?? {}))

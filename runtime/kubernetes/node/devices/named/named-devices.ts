@@ -20,6 +20,7 @@ import type { DeviceGrant } from '../device-grant.ts';
 import type { DeviceSupply } from '../device-plugin.ts';
 import { cdiKind, cdiSpecOf, findUnits, type Unit } from './find-units.ts';
 import type { MachineDevices } from './machine-devices.ts';
+import { nvidiaMounts } from './nvidia-mounts.ts';
 
 export interface NamedDevicesOptions extends Pick<NodeContext, 'clock' | 'log' | 'signal'> {
   readonly definitions: Informer<ConfigMap>;
@@ -166,12 +167,15 @@ export class NamedDevices {
 
 function grantOf(name: string, units: readonly Unit[]): DeviceGrant {
   const hasInput = units.some(({ files }) => files.some((file) => /^\/dev\/(input|dri)\//.test(file.path)));
+  const hasNvidia = units.some(({ files }) => files.some((file) => file.path === '/dev/nvidiactl'));
   return {
     envs: {},
-    mounts:
-      hasInput && existsSync(udevData)
+    mounts: [
+      ...(hasInput && existsSync(udevData)
         ? [{ containerPath: udevData, hostPath: udevData, readOnly: true }]
-        : [],
+        : []),
+      ...(hasNvidia ? nvidiaMounts() : []),
+    ],
     devices: [],
     annotations: { [deviceResourcePrefix + name]: units.map(({ id }) => id).join(' ') },
     cdiDevices: units.map(({ id }) => ({ name: `${cdiKind}=${id}` })),
