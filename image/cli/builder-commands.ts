@@ -221,6 +221,8 @@ export const builderCommands: readonly Command[] = [
       'A batch has a bundle (a folder with the configuration) and a label for each device. It also has a list of the devices, and a signed list for their cluster. RECIPE must have a "cluster" section. The devices\' image can come from another recipe that has no such section. Each bundle admits one machine, once; "trivet vouchers" on any member shows which were used. A second batch with the same key adds devices, and replaces nothing.',
     operations: {
       'batch RECIPE': 'Write a batch of devices for the cluster in the recipe; needs --count and --out',
+      'install DIR':
+        'Install and test the PCs of a batch over the network; needs root, --installer and --interface',
       'verify DIR': 'Check the signature of a batch, and that all files match the signed list',
     },
     options: [
@@ -268,13 +270,20 @@ export const builderCommands: readonly Command[] = [
         ['batch'],
         ['--key <file>', 'The key that signs the batch; created if it does not exist (default: factory.key)'],
       ),
+      ...onlyFor(
+        ['install'],
+        ['--installer <iso>', 'The installer that "trivet build" has written'],
+        ['--interface <name>', 'The card of this computer on the machines’ network, which has a DHCP server'],
+        ['--without-device <name>', 'A named device of the recipe that only the site has; may be repeated'],
+      ),
       ...onlyFor(['verify'], ['--key <file>', 'The key that must have signed the batch']),
-      json,
+      ...onlyFor(['batch', 'verify'], json),
     ],
     examples: [
       'trivet factory batch site.yaml --count 100 --out batch-1 --prefix pos',
       'trivet factory batch site.yaml --machines shops.csv --out batch-2',
       'trivet factory batch site.yaml --sites sites.csv --out batch-3',
+      'sudo trivet factory install batch-1 --installer shop.iso --interface eth1',
       'trivet factory verify batch-1 --key factory.key',
     ],
     place: 'workstation',

@@ -38,18 +38,19 @@ const redrawMilliseconds = 200;
 
 export async function factoryCommand(input: Input): Promise<void> {
   const [action = '', target] = input.args;
-  if (action !== 'batch' && action !== 'verify')
+  if (action !== 'batch' && action !== 'verify' && action !== 'install')
     throw new BuildError(
       'usage',
-      `trivet factory ${action}: there is no such action; use batch RECIPE or verify DIRECTORY.`,
+      `trivet factory ${action}: there is no such action; use batch RECIPE, install DIRECTORY or verify DIRECTORY.`,
     );
   if (target === undefined)
     throw new BuildError(
       'usage',
       action === 'batch'
         ? 'trivet factory batch needs a recipe.'
-        : 'trivet factory verify needs a directory.',
+        : `trivet factory ${action} needs a directory.`,
     );
+  if (action === 'install') return (await import('./factory-install.ts')).installBatch(target, input);
   await (action === 'batch' ? makeBatch(target, input) : checkBatches(target, input));
 }
 

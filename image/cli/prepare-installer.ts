@@ -52,7 +52,8 @@ export async function prepareInstallerCommand(input: Input): Promise<void> {
   );
 }
 
-async function checkInstaller(iso: string): Promise<void> {
+/** @throws BuildError */
+export async function checkInstaller(iso: string): Promise<void> {
   const source = await openImage(iso);
   if (source.file === null || !isInstaller(iso))
     throw new BuildError(

@@ -6,6 +6,7 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { sectorSize } from '../../../runtime/base/formats/gpt/layout.ts';
 import type { SystemDiskRule } from '../../../runtime/config/disks-schema.ts';
+import { factoryProtocol } from '../../../runtime/machine/installer/factory-protocol.ts';
 import {
   type Content,
   describeContent,
@@ -19,13 +20,13 @@ import { loaderFiles } from '../boot/uefi.ts';
 import { buildUki } from '../boot/uki.ts';
 import type { BuildContext } from '../context.ts';
 import { minDataBytes } from '../disk/data-partition.ts';
-import type { DiskLayout } from '../disk/partitions.ts';
+import { alignmentSectors, type DiskLayout } from '../disk/partitions.ts';
 import type { ImageParts } from '../make-parts.ts';
 import { derivedUuid } from '../plan/plan.ts';
 import { verityBlockSize } from '../root/erofs.ts';
 import { placeCopy, placeText } from '../root/place.ts';
 import { writeIso } from './iso.ts';
-import { installerNeeds } from './needs.ts';
+import { installerImage, installerNeeds } from './needs.ts';
 
 export interface InstallerOptions extends BuildContext {
   readonly disk: SystemDiskRule;
@@ -35,8 +36,7 @@ export interface InstallerOptions extends BuildContext {
 }
 
 const mebibyte = 2 ** 20;
-const kernelImage = 'EFI/Linux/trivet-installer.efi';
-const applets = ['sh', 'cat', 'cmp', 'dd', 'losetup', 'mkdir', 'mount', 'reboot', 'sleep', 'umount'];
+const applets = 'sh cat chroot cmp dd ip losetup mkdir mount reboot sleep umount'.split(' ');
 
 export async function buildInstaller(options: InstallerOptions): Promise<void> {
   const { tools, signer, workDirectory, output } = options;
@@ -49,9 +49,9 @@ export async function buildInstaller(options: InstallerOptions): Promise<void> {
     ...(await loaderFiles(options, shim)),
     {
       target: 'loader/entries/reinstall.conf',
-      content: `title Erase this machine's Trivet and install again\nsort-key zz\nefi /${kernelImage}\n`,
+      content: `title Erase this machine's Trivet and install again\nsort-key zz\nefi /${installerImage}\n`,
     },
-    { target: kernelImage, content: uki },
+    { target: installerImage, content: uki },
   ];
   // FAT16 can stay below 32 MiB, the largest size that the boot catalogue of a CD can state.
   const sizeBytes =
@@ -72,16 +72,28 @@ async function placePartitions(
     if (name === 'esp') await trimFat(path.join(tree, name));
     contents[name] = await describeContent(path.join(tree, name));
   }
+  const { bios } = parts;
   const imageBytes = layout.diskSectors * sectorSize;
   return {
     title: `${plan.name} ${plan.version}`,
     disk,
-    table: { diskGuid: derivedUuid('disk'), partitions: layout.partitions },
+    table: {
+      diskGuid: derivedUuid('disk'),
+      partitions: layout.partitions,
+      ...(bios && { firstUsableLba: alignmentSectors }),
+    },
     imageBytes,
     minDiskBytes: imageBytes + minDataBytes,
     loader: plan.architecture.removableMediaPath,
+    ...(bios && { bios: { bootCode: base64Of(bios.bootCode), core: base64Of(bios.core) } }),
+    factoryProtocol,
     contents,
   };
+}
+
+/** Leaves out the zeros at the end, which the installer writes anyway. */
+function base64Of(bytes: Uint8Array): string {
+  return Buffer.from(bytes.subarray(0, bytes.findLastIndex((byte) => byte !== 0) + 1)).toString('base64');
 }
 
 async function buildKernelImage(options: InstallerOptions, manifest: string): Promise<Uint8Array> {

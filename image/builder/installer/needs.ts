@@ -1,5 +1,8 @@
 /** The packages and kernel modules that a build needs only for an installer. */
 
+/** The installer's kernel image on its boot partition. */
+export const installerImage = 'EFI/Linux/trivet-installer.efi';
+
 export const installerNeeds = {
   packages: ['efibootmgr'],
   tools: ['xorriso'],

@@ -26,6 +26,7 @@ import { type KernelFlavour, type Target, targetOf } from '../targets.ts';
 import { keyFingerprintLine } from '../updates/key-fingerprint.ts';
 import { boardParts, type PlannedOverlay, planOverlays } from './board-parts.ts';
 import { driverPackagesOf, kernelWordsOf, nvidiaParts, reservedCpuParts } from './kernel-parts.ts';
+import { lineTestParts } from './line-test-parts.ts';
 import { networkParts } from './network-parts.ts';
 import { joinParts, type PlannedLink } from './optional-parts.ts';
 
@@ -124,6 +125,7 @@ export function planImage(
     boardParts(recipe.board, target.name),
     nvidiaParts(recipe.kernel, architecture),
     reservedCpuParts(recipe.kernel),
+    recipe.installer ? lineTestParts : {},
   ]);
   const kernelFlavour = recipe.kernel.flavour ?? target.kernelFlavour;
   const { encrypt } = recipe.data;

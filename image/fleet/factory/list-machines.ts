@@ -6,9 +6,17 @@ import { BuildError } from '../../base/build-error.ts';
 import { names } from './batch-files.ts';
 import { verifyBatch } from './verify-batch.ts';
 
+export interface BatchMachine extends ListedMachine {
+  readonly serial: string;
+  readonly id: string;
+  readonly name: string | null;
+  /** The name of its cluster. */
+  readonly site: string;
+}
+
 /** @throws BuildError */
-export async function listMachines(batches: readonly string[]): Promise<readonly ListedMachine[]> {
-  const machines = new Map<string, ListedMachine>();
+export async function listMachines(batches: readonly string[]): Promise<readonly BatchMachine[]> {
+  const machines = new Map<string, BatchMachine>();
   for (const directory of batches) {
     const { manifest, problems } = await verifyBatch(directory, null, () => {});
     if (problems.length > 0)
@@ -16,7 +24,7 @@ export async function listMachines(batches: readonly string[]): Promise<readonly
         'verification',
         `${directory}: ${problems[0]}. "trivet factory verify" lists all problems.`,
       );
-    for (const { id, serial } of manifest.devices) {
+    for (const { id, name, serial } of manifest.devices) {
       if (serial === null)
         throw new BuildError(
           'factory',
@@ -27,11 +35,11 @@ export async function listMachines(batches: readonly string[]): Promise<readonly
           'factory',
           `${directory}: an earlier batch also has the serial number ${serial}. Leave one of them out.`,
         );
-      const files = [names.config, names.machine].flatMap((name) => {
-        const file = path.join(directory, names.bundles, id, name);
-        return existsSync(file) ? [[name, readFileSync(file, 'utf8')]] : [];
+      const files = [names.config, names.machine].flatMap((one) => {
+        const file = path.join(directory, names.bundles, id, one);
+        return existsSync(file) ? [[one, readFileSync(file, 'utf8')]] : [];
       });
-      machines.set(serial, { serial, files: Object.fromEntries(files) });
+      machines.set(serial, { serial, id, name, site: manifest.cluster, files: Object.fromEntries(files) });
     }
   }
   return [...machines.values()];

@@ -14,6 +14,9 @@ export interface InstallerHost {
   readonly readSerial: () => string | null;
   /** Whether a person has chosen "install again" in the boot menu. */
   readonly isReinstalling: () => boolean;
+  readonly hasBios?: boolean;
+  /** Set after a start over the network. The machine then gets its bundle at its test. */
+  readonly reportUrl?: string;
   /** Returns the program's output, and throws if it fails. */
   readonly run: (program: string, ...words: string[]) => string;
   readonly pauseOneSecond: () => Promise<void>;
@@ -32,6 +35,7 @@ export const installerHost: InstallerHost = {
       hasRemains: disk.content.kind === 'other' && hasRemains(disk),
     })),
   readSerial: readMachineSerial,
+  hasBios: !existsSync('/sys/firmware/efi'),
   isReinstalling: () => existsSync(chosenEntry) && readFileSync(chosenEntry, 'utf16le').includes('reinstall'),
   run: (program, ...words) => {
     const { status, stdout, stderr, error } = spawnSync(program, words, { encoding: 'utf8' });

@@ -1,4 +1,4 @@
-/** The files of an installer's medium. Only the version that has built a medium reads them. */
+/** The files of an installer's medium. Only the version that has built a medium reads them whole. */
 import { createHash } from 'node:crypto';
 import { readGeometry, usedRanges } from '../../base/formats/fat/used.ts';
 import type { PartitionTable } from '../../base/formats/gpt/gpt.ts';
@@ -27,6 +27,10 @@ export interface InstallerManifest {
   readonly minDiskBytes: number;
   /** The boot loader's path on the boot partition. */
   readonly loader: string;
+  /** The code for a BIOS, in base64: the start of the first sector, and the sectors after the table. */
+  readonly bios?: { readonly bootCode: string; readonly core: string };
+  /** For `trivet factory install`, which also reads `title`, `loader`, `bios` and the names in `contents`. */
+  readonly factoryProtocol?: number;
   /** By the partition's name, which is also the name of its file on the medium. */
   readonly contents: Readonly<Record<string, Content>>;
 }

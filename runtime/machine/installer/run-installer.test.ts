@@ -108,3 +108,20 @@ t.test('runInstaller waits for a slow disk, and stops if the firmware takes no b
   const screen = await boot({ listDisks: () => disks.slice(0, ++looks > 8 ? 2 : 1), run: () => '' });
   t.match(screen, /ALREADY INSTALLED.*Remove the stick.*halt$/s);
 });
+
+t.test('runInstaller writes the code for a BIOS, and repeats that after a power cut', async (t) => {
+  const { paths, disk, manifest, boot, damage } = await openMachine(t);
+  const bios = { bootCode: btoa('first'), core: btoa('core') };
+  writeFileSync(paths.manifest, JSON.stringify({ ...manifest, bios }));
+  const run = () => t.fail('a BIOS has no boot entries') as never;
+  t.match(await boot({ hasBios: true, run }), /^INSTALLED.*restart$/ms);
+  const written = readFileSync(disk.file);
+  t.strictSame(
+    [0, 34 * 512].map((at) => String(written.subarray(at, at + 5))),
+    ['first', 'core\0'],
+  );
+  writeFileSync(disk.file, written.fill('Nearly finished installation of Trivet\n', 0, 512));
+  t.ok(isUnfinished(disk.file));
+  damage(4096);
+  t.notOk(isUnfinished(disk.file), 'another program has taken the disk');
+});

@@ -5,6 +5,7 @@ import { copyFile, mkdir, readFile, truncate, writeFile } from 'node:fs/promises
 import path from 'node:path';
 import { sectorSize } from '../../base/formats/gpt/layout.ts';
 import { messageOf } from '../../base/message-of.ts';
+import { bundleNames, lineTestName } from './factory-protocol.ts';
 import type { InstallerHost } from './installer-host.ts';
 import {
   describeContent,
@@ -19,9 +20,7 @@ import { type SystemOptions, writeSystem } from './write-system.ts';
 /** A disk that appears late could be the installed one, or a second match. */
 const quietSeconds = { start: 0, install: 10, refuse: 20 };
 const damaged = 'The stick or CD is damaged. Write it again, or use another one.';
-
-/** The list is not signed, so it must not replace other files, such as the boot loader. */
-const allowedNames = ['trivet.yaml', 'machine.yaml'];
+const incomplete = 'The image has not arrived whole. The machine needs three times its size as memory.';
 
 /** @returns whether the machine should restart. Otherwise the reason stays on the screen. */
 export async function runInstaller(host: InstallerHost): Promise<boolean> {
@@ -33,8 +32,9 @@ export async function runInstaller(host: InstallerHost): Promise<boolean> {
   if (step.kind === 'start') host.tell(`ALREADY INSTALLED on ${file}. Nothing was written.`);
   else if (!(await install(host, manifest, step.disk))) return false;
   try {
-    startNext(host, file, manifest.loader, step.kind === 'install');
-    host.tell(`Starting from ${file}. You can remove the stick or CD.`);
+    // A BIOS has no boot entries. If it starts from the network again, the factory's server sends it on.
+    if (!host.hasBios) startNext(host, file, manifest.loader, step.kind === 'install');
+    host.tell(`Starting from ${file}.${host.reportUrl ? '' : ' You can remove the stick or CD.'}`);
     return true;
   } catch (error) {
     host.tell(`The firmware takes no boot entry (${messageOf(error)}). Remove the stick or CD, and restart.`);
@@ -70,7 +70,7 @@ async function install(host: InstallerHost, manifest: InstallerManifest, disk: F
   }
   host.tell('Checking the image');
   const sources = await prepareSources(host, manifest, files);
-  if (sources === null) return refuse(host, damaged);
+  if (sources === null) return refuse(host, host.reportUrl ? incomplete : damaged);
   host.tell(`Installing on ${disk.file}`);
   try {
     await writeSystem({ ...manifest, table: withOwnGuids(manifest.table), disk, sources, tell: host.tell });
@@ -114,8 +114,9 @@ function refuse({ tell }: InstallerHost, reason: string): false {
 /**
  * The firmware finds the boot partition by its GUID, and must not take a stick with the same image for it.
  */
-function withOwnGuids({ partitions }: InstallerManifest['table']): InstallerManifest['table'] {
+function withOwnGuids({ partitions, ...table }: InstallerManifest['table']): InstallerManifest['table'] {
   return {
+    ...table,
     diskGuid: crypto.randomUUID(),
     partitions: partitions.map((one) => (one.name === 'esp' ? { ...one, guid: crypto.randomUUID() } : one)),
   };
@@ -144,6 +145,7 @@ function startNext({ run }: Pick<InstallerHost, 'run'>, disk: string, loader: st
  * if the medium has a list without this machine.
  */
 async function findConfiguration(host: InstallerHost): Promise<ListedMachine['files'] | null> {
+  if (host.reportUrl) return { [lineTestName]: host.reportUrl };
   const file = path.join(host.paths.medium, machinesFile);
   if (!existsSync(file)) return {};
   const own = host.readSerial();
@@ -153,12 +155,12 @@ async function findConfiguration(host: InstallerHost): Promise<ListedMachine['fi
 
 /** @param copy a file with the used part of a boot partition of `sizeBytes`. */
 async function addConfiguration(
-  { paths, run }: InstallerHost,
+  { paths, run, reportUrl }: InstallerHost,
   copy: string,
   sizeBytes: number,
   files: ListedMachine['files'],
 ): Promise<void> {
-  const names = allowedNames.filter((name) => name in files);
+  const names = (reportUrl ? [lineTestName] : bundleNames).filter((name) => name in files);
   if (names.length === 0) return;
   const directory = path.join(paths.work, 'boot');
   await mkdir(directory);

@@ -5,12 +5,12 @@
  */
 import { constants } from 'node:fs';
 import { open } from 'node:fs/promises';
-import { backupSectors, encodeTable } from '../../base/formats/gpt/gpt.ts';
+import { backupSectors, encodeTable, primarySectors } from '../../base/formats/gpt/gpt.ts';
 import { entry, entrySize, sectorSize } from '../../base/formats/gpt/layout.ts';
 import { type BlockDevice, readBytes } from '../disks/disk-content.ts';
 import { type Content, describeContent, type InstallerManifest, readPieces } from './medium.ts';
 
-export interface SystemOptions extends Pick<InstallerManifest, 'table' | 'imageBytes'> {
+export interface SystemOptions extends Pick<InstallerManifest, 'table' | 'imageBytes' | 'bios'> {
   readonly disk: BlockDevice;
   /** By the partition's name. */
   readonly sources: Readonly<Record<string, Content & { readonly file: string }>>;
@@ -21,16 +21,18 @@ type Write = readonly [at: number, bytes: Uint8Array];
 
 const mebibyte = 2 ** 20;
 const mark = Buffer.alloc(sectorSize, 'Unfinished installation of Trivet\n');
+/** Replaces `mark` before the code for a BIOS is written behind the table. */
+const lastMark = Buffer.alloc(sectorSize, 'Nearly finished installation of Trivet\n');
 /** Our partition table has only zeros after this offset. Linux' RAID has its header here. */
 const afterTable = 4096;
 
 export function isUnfinished(file: string): boolean {
   const start = readBytes(file, 0, mebibyte / 8);
   // Some programs take a disk without changing its first sector.
-  return (
-    mark.equals(start.subarray(0, sectorSize)) &&
-    start.subarray(afterTable).every((byte) => byte % 0xff === 0)
-  );
+  const hasMark = (wanted: Buffer, end: number): boolean =>
+    wanted.equals(start.subarray(0, sectorSize)) &&
+    start.subarray(afterTable, end).every((byte) => byte % 0xff === 0);
+  return hasMark(mark, start.length) || hasMark(lastMark, primarySectors * sectorSize);
 }
 
 /** Looks for the name of the second partition in both copies of the table. */
@@ -43,8 +45,9 @@ export function hasRemains({ file, sizeBytes }: BlockDevice): boolean {
 }
 
 export async function writeSystem(options: SystemOptions): Promise<void> {
-  const { disk, table, sources, tell } = options;
-  const { primary, backup } = encodeTable(table, disk.sizeBytes / sectorSize);
+  const { disk, table, bios, sources, tell } = options;
+  const code = bios && { bootCode: Buffer.from(bios.bootCode, 'base64') };
+  const { primary, backup } = encodeTable({ ...table, ...code }, disk.sizeBytes / sectorSize);
   await write(disk, [[0, mark]]);
   await write(disk, wipes(options));
   const parts = table.partitions.flatMap(({ name, firstLba }) =>
@@ -56,6 +59,10 @@ export async function writeSystem(options: SystemOptions): Promise<void> {
   tell('Reading back');
   for (const { at, sizeBytes, sha256 } of parts)
     if ((await describeContent(disk.file, at, sizeBytes)).sha256 !== sha256) throw differs();
+  if (bios) {
+    await write(disk, [[0, lastMark]]);
+    await writeChecked(disk, [primary.length, Buffer.from(bios.core, 'base64')]);
+  }
   await writeChecked(disk, [0, primary.subarray(0, sectorSize)]);
 }
 

@@ -50,10 +50,15 @@ export class LiveView {
 
   /** Shows the current state. Without a terminal, only lines that have changed are written. */
   show(machines: readonly MachineView[]): void {
-    const lines = renderView(machines);
-    const changed = lines.filter((line, index) => line !== this.#shown[index]);
+    this.showLines(renderView(machines));
+  }
+
+  /** The number of lines must not fall from one call to the next. */
+  showLines(lines: readonly string[]): void {
+    const before = new Set(this.#shown);
+    const changed = lines.filter((line) => !before.has(line));
     if (this.#output.isTTY) this.#redraw(lines);
-    else for (const line of changed) this.#output.write(`${this.#time()}  ${line}\n`);
+    else for (const line of changed) this.#output.write(`${this.#time()}  ${oneLine(line)}\n`);
     this.#shown = lines;
   }
 
