@@ -71,7 +71,7 @@ t.test('the table of the README has the measured figures and units', async (t) =
 
 t.test('the text of the README has no other figures than measured ones', async (t) => {
   const text = readme.replaceAll(/^\|.*/gm, '');
-  t.strictSame(text.match(/\d[\d.,]* (?:of \d+|[KMG]i?B|m?s|seconds|minutes)\b/g), [
+  t.strictSame(text.match(/\d[\d.,]* (?:to \d+ )?(?:of \d+|[KMG]i?B|m?s|seconds|minutes)\b/g), [
     measuredRow('The demo', '`npm run demo`, with the first installation and build')[1],
     measuredRow('The demo', '`npm test`')[1],
     measuredRow('Images', '`cloud-x86_64`')[1],
