@@ -28,7 +28,7 @@ export function openClusterApi(plan: ClusterPlan, cluster: Pick<ControlledCluste
   return {
     read: (path: string): Promise<unknown> => onAny((api) => readFromApi(api, path)),
     /** Also succeeds if the pod is gone, or if another pod has its name by now. */
-    deletePod: ({ path, uid }: StalePod) =>
+    deletePod: ({ path, uid }: Pick<StalePod, 'path' | 'uid'>) =>
       onAny(async (api) => {
         // Without any grace period, a StatefulSet's new pod could run beside the old one.
         const answer = await ask(api, 'DELETE', path, { gracePeriodSeconds: 1, preconditions: { uid } });

@@ -7,11 +7,13 @@ import { projectLabel } from '../../../../runtime/kubernetes/api/compose-names.t
 import { resources } from '../../../../runtime/kubernetes/client/object-ref.ts';
 import type { ClusterApi } from '../cluster-api.ts';
 import { listAll } from '../list-objects.ts';
+import type { StalePod } from '../stale-pods.ts';
 
 export interface Container {
   /** The service's name as an object. */
   readonly name: string;
   readonly id: string;
+  readonly pod: Pick<StalePod, 'path' | 'uid'>;
 }
 
 /** As under Docker, a program gets this long to end. */
@@ -21,9 +23,15 @@ export async function listContainers({ read }: ClusterApi): Promise<readonly Con
   const pods = await listAll(read, { ...resources.pods, namespace: '', labelSelector: projectLabel });
   return pods
     .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
-    .flatMap(({ status }) =>
+    .flatMap(({ metadata: { namespace, name: podName, uid = '' }, status }) =>
       (status?.containerStatuses ?? []).flatMap(({ name, state, containerID = '' }) =>
-        state?.running ? { name, id: containerID.replace(/.*\//, '') } : [],
+        state?.running
+          ? {
+              name,
+              id: containerID.replace(/.*\//, ''),
+              pod: { path: `/api/v1/namespaces/${namespace}/pods/${podName}`, uid },
+            }
+          : [],
       ),
     );
 }

@@ -1,4 +1,13 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import t from 'tap';
 import { copyIntoRoot } from './copy-into-root.ts';
 
@@ -20,4 +29,23 @@ t.test('copyIntoRoot resolves the links of a container inside its root', async (
   copyIntoRoot(root, { source: `${folder}/removed`, target: '/absolute/file' });
   t.notOk(existsSync(`${root}${folder}/outside/file`));
   t.same([readdirSync(`${folder}/outside`), read(`${folder}/outside/file`)], [['file'], 'own']);
+});
+
+t.test('copyIntoRoot changes nothing in another mount', async (t) => {
+  const folder = t.testdir({ source: 'new', empty: {} });
+  // /dev stands for a container's root, and its mount /dev/shm for a volume.
+  const volume = mkdtempSync('/dev/shm/trivet-');
+  t.teardown(() => rmSync(volume, { recursive: true }));
+  writeFileSync(`${volume}/orders`, 'data');
+  const inside = volume.slice('/dev'.length);
+  const copies = [
+    ['source', `${inside}/orders`],
+    ['source', `${inside}/more/file`],
+    ['empty', `${inside}/more`],
+    ['removed', `${inside}/orders`],
+    ['removed', '/shm'],
+  ];
+  for (const [source, target = ''] of copies)
+    t.throws(() => copyIntoRoot('/dev', { source: `${folder}/${source}`, target }), { name: 'VolumeError' });
+  t.same([readdirSync(volume), readFileSync(`${volume}/orders`, 'utf8')], [['orders'], 'data']);
 });

@@ -7,19 +7,36 @@ import fs from 'node:fs';
 import path from 'node:path';
 
 const { O_DIRECTORY, O_NOFOLLOW, O_NONBLOCK, O_WRONLY } = fs.constants;
+/** Linux' flag that opens any kind of file without reading it. Node has no name for it. */
+const O_PATH = 0o10000000;
 const maxLinks = 40;
 
-/** A missing source removes the target. A folder is copied without its entries. */
+/** The target is in another mount than the root, so it may be the application's data. */
+export class VolumeError extends Error {
+  override readonly name = 'VolumeError';
+}
+
+/**
+ * A missing source removes the target. A folder is copied without its entries.
+ * @throws VolumeError before anything is changed
+ */
 export function copyIntoRoot(
   root: string,
   { source, target }: Readonly<Record<'source' | 'target', string>>,
 ) {
   using stack = new DisposableStack();
   const from = fs.lstatSync(source, { throwIfNoEntry: false });
-  const folder = openFolder(stack, root, from?.isDirectory() ? target : path.posix.dirname(target), !!from);
+  const ownMount = mountOf(`${root}/.`);
+  const requireOwn = (place: string): void => {
+    if (mountOf(place) !== ownMount) throw new VolumeError(`${target} is in a volume`);
+  };
+  const wanted = from?.isDirectory() ? target : path.posix.dirname(target);
+  const folder = openFolder(stack, root, wanted, from ? requireOwn : null);
   if (folder === null || from?.isDirectory()) return;
+  requireOwn(`${folder}/.`);
   const [place, fresh] = [`${folder}/${path.posix.basename(target)}`, `${folder}/.trivet-${process.pid}`];
   const old = fs.lstatSync(place, { throwIfNoEntry: false });
+  if (old) requireOwn(place);
   if (from === undefined) return remove(place, old);
   // Some programs watch a file and not its name, and would miss all changes after it was replaced.
   if (from.isFile() && old?.isFile() && !((from.mode | old.mode) & 0o100)) {
@@ -37,6 +54,12 @@ export function copyIntoRoot(
   fs.renameSync(fresh, place);
 }
 
+function mountOf(place: string): string | undefined {
+  using stack = new DisposableStack();
+  const descriptor = stack.adopt(fs.openSync(place, O_PATH | O_NOFOLLOW), fs.closeSync);
+  return /^mnt_id:\s*(\d+)/m.exec(fs.readFileSync(`/proc/self/fdinfo/${descriptor}`, 'utf8'))?.[1];
+}
+
 function modeOf({ mode }: fs.Stats): number {
   return mode & 0o100 ? 0o755 : 0o644;
 }
@@ -48,8 +71,16 @@ function remove(place: string, old: fs.Stats | undefined): void {
   } else if (old) fs.unlinkSync(place);
 }
 
-/** Returns a path that leads to the folder through its descriptor; null if it is missing and not created. */
-function openFolder(stack: DisposableStack, root: string, folder: string, creates: boolean): string | null {
+/**
+ * Returns a path that leads to the folder through its descriptor; null if it is missing and not created.
+ * @param beforeCreating gets the parent of each missing folder. Null: no folder is created.
+ */
+function openFolder(
+  stack: DisposableStack,
+  root: string,
+  folder: string,
+  beforeCreating: ((parent: string) => void) | null,
+): string | null {
   const open = (name: string, flags: number) =>
     `/proc/self/fd/${stack.adopt(fs.openSync(name, O_DIRECTORY | flags), fs.closeSync)}`;
   const opened = [open(root, 0)];
@@ -66,8 +97,9 @@ function openFolder(stack: DisposableStack, root: string, folder: string, create
       steps.unshift(...goal.split('/'));
       continue;
     }
-    if (found === undefined && !creates) return null;
     if (found === undefined) {
+      if (beforeCreating === null) return null;
+      beforeCreating(`${opened.at(-1)}/.`);
       const { uid, gid } = fs.statSync(opened.at(-1)!);
       fs.mkdirSync(next, 0o755);
       fs.lchownSync(next, uid, gid);

@@ -1,9 +1,10 @@
 /** Keeps the changed files of Compose services in their containers, also in those that start later. */
 
 import { objectName } from '../../../../runtime/kubernetes/api/compose-names.ts';
+import type { Pod } from '../../../../runtime/kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import type { ClusterApi } from '../cluster-api.ts';
 import { type Container, endContainer, listContainers, mainProcessOf } from './containers.ts';
-import { copyIntoRoot } from './copy-into-root.ts';
+import { copyIntoRoot, VolumeError } from './copy-into-root.ts';
 import type { Copy, ServiceChange } from './plan-changes.ts';
 
 export class SyncedFiles {
@@ -12,6 +13,8 @@ export class SyncedFiles {
   readonly #copies = new Map<string, Map<string, Copy>>();
   /** The IDs of the containers that have all of them. */
   readonly #current = new Set<string>();
+  /** The pods whose files differ from their images, by their UIDs. */
+  readonly #changedPods = new Map<string, Container['pod']>();
 
   constructor(api: ClusterApi) {
     this.#api = api;
@@ -38,10 +41,18 @@ export class SyncedFiles {
       if (!this.#current.has(one.id)) this.#fill(one, [...(this.#copies.get(one.name)?.values() ?? [])]);
   }
 
-  /** Call this before a release, whose images have the present files. */
-  forget(): void {
+  /**
+   * Call this after a release, whose images have the present files. An undone edit gives the same image as
+   * before, so the release keeps a pod that may still have the edit. Such a pod is replaced here.
+   */
+  async forget(): Promise<void> {
     this.#copies.clear();
     this.#current.clear();
+    for (const [uid, pod] of this.#changedPods) {
+      const { metadata } = (await this.#api.read(pod.path).catch(() => ({}))) as Pod;
+      if (metadata?.deletionTimestamp === undefined) await this.#api.deletePod(pod);
+      this.#changedPods.delete(uid);
+    }
   }
 
   #fill(container: Container, copies: readonly Copy[]): boolean {
@@ -49,8 +60,17 @@ export class SyncedFiles {
     if (pid === null) return false;
     this.#current.add(container.id);
     // The files of a removed folder come before the folder.
-    for (const copy of copies.toSorted((a, b) => b.target.length - a.target.length))
-      copyIntoRoot(`/proc/${pid}/root`, copy);
+    let skipped: VolumeError | null = null;
+    for (const copy of copies.toSorted((a, b) => b.target.length - a.target.length)) {
+      try {
+        copyIntoRoot(`/proc/${pid}/root`, copy);
+        this.#changedPods.set(container.pod.uid, container.pod);
+      } catch (error) {
+        if (!(error instanceof VolumeError)) throw error;
+        skipped = error;
+      }
+    }
+    if (skipped) throw skipped;
     return true;
   }
 }

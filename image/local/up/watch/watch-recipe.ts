@@ -54,7 +54,7 @@ export async function watchRecipe(options: WatchOptions, first: Triggers): Promi
       if (files !== before) await before.close();
       const startedAt = Date.now();
       await options.apply();
-      synced.forget();
+      await synced.forget();
       say(`Applied after ${secondsSince(began)} s.`);
       // The images of the previous version stay, so that an edit is undone quickly.
       await dropOwnResults([builtStage, imagesStage], previousStart);
