@@ -47,7 +47,7 @@ export function startComponents(
   options: Options,
   metricsPort: () => number | null,
   readSettings: ReadSettings,
-  start: Pick<PodsFirstOptions, 'isNew' | 'loadMilliseconds'>,
+  start: Pick<PodsFirstOptions, 'isNew' | 'isAlone' | 'loadMilliseconds'>,
 ): NodeComponents {
   const { config, members, credentials } = options;
   const connection = Promise.withResolvers<Server>();

@@ -11,6 +11,8 @@ export interface PodsFirstOptions {
   readonly node: Promise<Pick<RunningNode, 'isResuming' | 'firstPods'> | null>;
   /** Whether the machine was not a member when the agent started. */
   readonly isNew: boolean;
+  /** Whether the cluster has no other member. */
+  readonly isAlone: Promise<boolean>;
   /** The verdict on a version must see all components run, so nothing waits in a trial. */
   readonly isOnTrial: boolean;
   /** How long this machine took to load the agent's code, as a measure of its speed. */
@@ -21,6 +23,11 @@ export interface PodsFirstOptions {
 export interface PodsFirst {
   /** Resolves when this node may run controllers. Pods that were here before the boot need none. */
   readonly controllersMayStart: Promise<void>;
+  /**
+   * The same for the controllers of workloads. Other nodes send requests to a restarted pod until these have
+   * marked it as not ready, so they wait only in a cluster of one.
+   */
+  readonly endpointsMayStart: Promise<void>;
   /** Resolves when the work that no pod needs may start. */
   readonly restMayStart: Promise<void>;
 }
@@ -29,8 +36,16 @@ export interface PodsFirst {
 const loadFactor = 15;
 const limits = { minMilliseconds: 5_000, maxMilliseconds: 60_000 };
 
-export function podsFirst({ node, isNew, isOnTrial, loadMilliseconds, clock }: PodsFirstOptions): PodsFirst {
-  if (isOnTrial) return { controllersMayStart: Promise.resolve(), restMayStart: Promise.resolve() };
+export function podsFirst({
+  node,
+  isNew,
+  isAlone,
+  isOnTrial,
+  loadMilliseconds,
+  clock,
+}: PodsFirstOptions): PodsFirst {
+  const now = Promise.resolve();
+  if (isOnTrial) return { controllersMayStart: now, endpointsMayStart: now, restMayStart: now };
   const { minMilliseconds, maxMilliseconds } = limits;
   const limit = Math.min(Math.max(loadMilliseconds * loadFactor, minMilliseconds), maxMilliseconds);
   const started = node.then((running) => (running?.isResuming || isNew ? running?.firstPods : undefined));
@@ -39,5 +54,9 @@ export function podsFirst({ node, isNew, isOnTrial, loadMilliseconds, clock }: P
     restMayStart,
     node.then((running) => (running?.isResuming ? restMayStart : undefined)),
   ]);
-  return { controllersMayStart, restMayStart };
+  const endpointsMayStart = Promise.race([
+    controllersMayStart,
+    isAlone.then((alone) => (alone ? controllersMayStart : now)),
+  ]);
+  return { controllersMayStart, endpointsMayStart, restMayStart };
 }

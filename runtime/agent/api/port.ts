@@ -263,6 +263,10 @@ export class ApiPort {
     const ranges = (): ClusterRanges => this.#latestRanges ?? firstRanges;
     if (this.#closed.signal.aborted) throw new Error('the agent is stopping');
     this.#members = followMembers(this.#cluster.view, () => ranges().services);
+    const isAlone = this.#cluster.view().then(
+      ({ nodes }) => nodes.length === 1,
+      () => false,
+    );
     const started = startComponents(
       {
         config: () => this.#config,
@@ -276,7 +280,7 @@ export class ApiPort {
       },
       () => this.#metricsPort.port,
       this.#cluster.readSettings,
-      { isNew: this.#cluster.isNew, loadMilliseconds },
+      { isNew: this.#cluster.isNew, isAlone, loadMilliseconds },
     );
     this.#components = started;
     const first = await this.#keys.promise;

@@ -100,12 +100,12 @@ function startAllControllers(api: OpenServer, options: ApiServiceOptions): () =>
     loadMilliseconds,
     meterOf,
     members: components.probedMembers,
-    mayStand: components.controllersMayStart,
   };
   const controllers = startControllers({
     ...common,
     ...api.aggregation.forControllers,
     lock: locks.controllers,
+    mayStand: components.controllersMayStart,
     podsStarted: components.restMayStart,
     rootCa: () => credentials().caCertificate,
     kubernetesService: () => members.service(config().api.port),
@@ -117,9 +117,11 @@ function startAllControllers(api: OpenServer, options: ApiServiceOptions): () =>
   const workloads = startWorkloads({
     ...common,
     lock: locks.workloads,
+    mayStand: components.endpointsMayStart,
     isTimeAgreed: members.isTimeAgreed,
     podRange: () => ranges().pods,
-    runMore: (context, tracked) => components.runner.leadWorkloads(context, tracked),
+    runMore: (context, tracked) =>
+      void components.controllersMayStart.then(() => components.runner.leadWorkloads(context, tracked)),
   });
   const stopEncrypting = keepEncrypted({
     ...storage.encryption,
