@@ -204,7 +204,7 @@ t.test(
       [
         ['frob'],
         2,
-        /^trivet: trivet factory frob: there is no such action; use batch RECIPE or verify DIRECTORY\.\n$/,
+        /^trivet: trivet factory frob: there is no such action; use batch RECIPE, install DIRECTORY or verify DIRECTORY\.\n$/,
       ],
       [['batch'], 2, /^trivet: trivet factory batch needs a recipe\.\n$/],
       [['batch', 'site.yaml', '--count', '1'], 2, /needs --out DIR/],
