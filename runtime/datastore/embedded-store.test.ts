@@ -199,7 +199,8 @@ t.test('keys, leases and hashes survive a restart', async (t) => {
   await first.store.transact({ success: [put('k', 'v', id)] });
   const { hash } = await first.store.hash(0);
   await first.close();
-  const { store } = await openSoloStore(t, directory, { again: true });
+  const { store, replica } = await openSoloStore(t, directory, { again: true });
+  t.not(replica.status().role, 'follower', 'the only voter waits for no election timeout');
   t.equal((await store.hash(0)).hash, hash);
   t.same(await store.leases(), [id]);
   t.match(await store.lease(id, true), { grantedSeconds: 60, keys: [Buffer.from('k')] });

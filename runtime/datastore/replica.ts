@@ -167,7 +167,7 @@ export class Replica {
       propose: (command) => this.#raft.propose(this.#kept.keep(command)),
       resultOf: (outcome) => this.#resultOf(outcome),
     });
-    if (options.founder) this.#standAtOnce();
+    this.#standAtOnce();
     this.#act();
   }
 

@@ -13,7 +13,7 @@ import { generateKeyPair } from '../../base/host/async-crypto.ts';
 import { randomBytes } from '../../base/host/random.ts';
 import { oncePerObject } from '../../base/once-per-object.ts';
 import { defineRecord } from '../../base/records/record.ts';
-import { repeat } from '../../base/repeat.ts';
+import { type Input, repeat } from '../../base/repeat.ts';
 import type { StateView } from '../../datastore/state-machine/reading.ts';
 import type { Store } from '../../datastore/store.ts';
 import type { NodeId } from '../../raft/types.ts';
@@ -66,6 +66,8 @@ export const apiKeysKey = keyOf(apiKeysRecord);
 
 const answerMilliseconds = 3_000;
 const untilKnownMilliseconds = 1_000;
+/** A replica that cannot open the stored keys asks for them at most this often. */
+const minPauseMilliseconds = 200;
 const whenKnownMilliseconds = 5_000;
 /** The keys are RSA keys, as on other Kubernetes servers, because every client can verify RSA signatures. */
 const rsaBits = 2_048;
@@ -152,7 +154,12 @@ export class ApiKeyKeeper {
   /** Looks for the keys from now on. Calls `onKeys` when they become known, and after each change. */
   start(leader: () => NodeId | null, onKeys: (keys: ApiKeys) => void): void {
     const { signal } = this.#closed;
-    void repeat({ clock: realClock, signal }, async () => {
+    const { replica } = this.#context;
+    const areFirstStored = () => this.#latest === null && replica.machine.view.get(apiKeysKey) !== null;
+    const firstKeys: Input = {
+      listen: (wake) => replica.changes.listen(() => areFirstStored() && wake(), signal),
+    };
+    void repeat({ clock: realClock, signal, watches: [firstKeys], minPauseMilliseconds }, async () => {
       const keys = this.open() ?? (await this.#ask(leader()));
       if (keys !== null && !signal.aborted && !isDeepStrictEqual(keys, this.#latest)) {
         this.#latest = keys;

@@ -7,6 +7,7 @@ import { trackWrites } from '../client/machinery/last-writes.ts';
 import { type LeaseLock, standForLeader, type Term } from '../client/machinery/leader.ts';
 import type { UrgentFirstOptions } from '../client/machinery/urgent-first.ts';
 import { type ClientOptions, clientAs, masterUser, openContext } from '../client/open-context.ts';
+import { createNamespaces } from './bootstrap/bootstrap.ts';
 import type { Member } from './nodes/watch-nodes.ts';
 
 export interface GroupOptions
@@ -30,8 +31,6 @@ export interface GroupOptions
 interface Group {
   /** The name of the Lease object. */
   readonly name: string;
-  /** The election waits for it. */
-  readonly prepare?: (clock: Clock, signal: AbortSignal) => Promise<void>;
   /** Works until `context.signal` aborts. It must write only through `context` and `server`. */
   readonly lead: (context: ControllerContext, server: ClientOptions['server']) => Promise<void>;
 }
@@ -60,9 +59,9 @@ export function leadControllers(options: GroupOptions, group: Group): Controller
   };
   const election = async (): Promise<void> => {
     if (options.mayStand) await Promise.race([options.mayStand, once(signal, 'abort')]);
-    if (group.prepare !== undefined) await group.prepare(clock, signal);
     // `client` bypasses the access rules: the election must work before the leader has created the roles.
     const client = clientAs(options, masterUser);
+    await createNamespaces({ client, clock, log: options.log }, signal);
     const lease = { namespace: 'kube-system', name: group.name };
     await standForLeader({ ...options, client, lease, clock, random, lead, signal });
   };

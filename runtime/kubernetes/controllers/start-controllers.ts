@@ -17,7 +17,6 @@ import {
   type BootstrapOptions,
   createDefaults,
   createFlowControl,
-  createNamespaces,
   haveDefaults,
   keepDefaults,
   updateApiService,
@@ -72,7 +71,6 @@ const defaultsMilliseconds = 30_000;
 export function startControllers(options: ControllersOptions): Controllers {
   return leadControllers(options, {
     name: 'kube-controller-manager',
-    prepare: (clock, signal) => createNamespaces(bootstrapOf(options, clock), signal),
     lead: (context, server) => lead({ ...options, server }, context),
   });
 }

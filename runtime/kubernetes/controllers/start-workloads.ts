@@ -4,6 +4,7 @@
  * (cmd/kube-controller-manager)
  */
 
+import { backoff } from '../../base/backoff.ts';
 import { type Clock, pause } from '../../base/clock.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import type { ControllerContext } from '../client/controller-context.ts';
@@ -39,7 +40,7 @@ export interface WorkloadsOptions extends GroupOptions {
   readonly isTimeAgreed?: () => boolean;
 }
 
-const retryMilliseconds = 500;
+const retryPauses = { first: 20, max: 500, growth: 'linear' } as const;
 
 export function startWorkloads(options: WorkloadsOptions): Controllers {
   const lead = async (context: ControllerContext, server: ClientOptions['server']): Promise<void> => {
@@ -77,9 +78,9 @@ export function startWorkloads(options: WorkloadsOptions): Controllers {
  */
 async function untilRolesExist(client: ApiClient, clock: Clock, signal: AbortSignal): Promise<void> {
   const ref = { ...resources.priorityClasses, namespace: '', name: 'system-node-critical' };
-  while (!signal.aborted) {
+  for (let pauses = 0; !signal.aborted; pauses += 1) {
     const found = await client.find(ref).catch(() => null);
     if (found !== null) return;
-    await pause(clock, retryMilliseconds, signal);
+    await pause(clock, backoff(pauses, retryPauses), signal);
   }
 }

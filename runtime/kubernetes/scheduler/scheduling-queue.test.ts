@@ -26,7 +26,7 @@ t.test('schedulingQueue orders pods by priority, then by time', async (t) => {
 t.test('schedulingQueue tries a pod again after a change that can help, with growing pauses', async (t) => {
   const { clock, queue } = open(t);
   queue.add('a', 0);
-  for (const pauseMilliseconds of [1_000, 2_000, 4_000, 8_000, 10_000, 10_000]) {
+  for (const pauseMilliseconds of [100, 200, 400, 800, 1_600, 3_200, 6_400, 10_000, 10_000]) {
     t.equal(queue.take(), 'a');
     queue.retry('a', byRemoval);
     queue.wake('podPlaced');

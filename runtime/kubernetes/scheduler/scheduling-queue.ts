@@ -18,8 +18,8 @@ export interface SchedulingQueueOptions {
   readonly onReady: () => void;
 }
 
-const firstPauseMilliseconds = 1_000;
-const maxPauseMilliseconds = 10_000;
+/** In milliseconds. A pod that waits for a change is often only a moment ahead of its node or its volume. */
+const pauses = { forChange: { first: 100, max: 10_000 }, other: { first: 1_000, max: 10_000 } };
 /** Try again after this time even without a change, because some changes are not noticed. */
 const maxWaitMilliseconds = 300_000;
 
@@ -106,7 +106,7 @@ export function schedulingQueue({ clock, signal, onReady }: SchedulingQueueOptio
     retry: (key: string, helpedBy: ReadonlySet<ClusterChange> | null) => {
       const entry = entries.get(key);
       if (entry === undefined) return;
-      const pause = backoff(entry.failures, { first: firstPauseMilliseconds, max: maxPauseMilliseconds });
+      const pause = backoff(entry.failures, helpedBy === null ? pauses.other : pauses.forChange);
       entry.failures += 1;
       entry.pausedUntilMilliseconds = clock.now() + pause;
       entry.helpedBy = helpedBy ?? nothing;

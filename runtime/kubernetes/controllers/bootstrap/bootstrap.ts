@@ -44,7 +44,10 @@ const namespacesMilliseconds = 60_000;
  * Creates only the namespaces, because the controllers' lease is stored in one of them. Resolves when they
  * exist, or when `signal` aborts.
  */
-export async function createNamespaces(options: BootstrapOptions, signal: AbortSignal): Promise<void> {
+export async function createNamespaces(
+  options: Pick<BootstrapOptions, 'client' | 'clock' | 'log'>,
+  signal: AbortSignal,
+): Promise<void> {
   await untilDone(options, signal, () => installNamespaces(options.client));
 }
 
@@ -118,7 +121,7 @@ export async function keepDefaults(options: BootstrapOptions, signal: AbortSigna
  * yet, or because another node creates the same object.
  */
 async function untilDone(
-  { clock, log }: BootstrapOptions,
+  { clock, log }: Pick<BootstrapOptions, 'clock' | 'log'>,
   signal: AbortSignal,
   work: () => Promise<void>,
 ): Promise<void> {
