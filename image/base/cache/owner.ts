@@ -22,6 +22,11 @@ export function unfinishedPath(finished: string): string {
   return path.join(path.dirname(finished), `.${path.basename(finished)}.${uniqueName()}`);
 }
 
+/** Whether `unfinishedPath` has given this name to a file that is to be named `finished`. */
+export function isUnfinished(name: string, finished: string): boolean {
+  return /^\.(.*)\.[0-9a-f]{8}\.[0-9a-f]{12}\.\d+$/s.exec(name)?.[1] === finished;
+}
+
 export function ownerState(name: string): OwnerState {
   // A name without a namespace is taken for one of this namespace.
   const [, namespace = processNamespace(), processId] = /(?:\.([0-9a-f]{12})\.)?(\d+)$/.exec(name) ?? [];

@@ -1,8 +1,8 @@
-/** Removes files that interrupted builds left in the cache. */
+/** Removes files that interrupted builds have left. */
 import { lstat, readdir, rm } from 'node:fs/promises';
 import path from 'node:path';
 import type { Cache } from './cache.ts';
-import { ownerState } from './owner.ts';
+import { isUnfinished, ownerState } from './owner.ts';
 import { workKinds } from './temporary.ts';
 
 /** The age above which work with an unknown owner counts as abandoned. No build runs this long. */
@@ -11,15 +11,23 @@ const abandonedMilliseconds = 24 * 60 * 60 * 1000;
 /** Deletes abandoned work, but nothing that belongs to a running process. */
 export async function sweepCache(cache: Cache, now = Date.now()): Promise<void> {
   for (const name of await readdir(cache.directory).catch(() => [])) {
-    const directory = path.join(cache.directory, name);
     const isWork = workKinds.some((kind) => kind === name);
-    for (const entry of await readdir(directory).catch(() => [])) {
-      const file = path.join(directory, entry);
-      if (!(isWork || entry.startsWith('.')) || !(await isAbandoned(file, now))) continue;
-      // Ignore errors: the files may belong to another user, or a killed build's compiler may still write
-      // there. The next build tries again.
-      await rm(file, { recursive: true, force: true }).catch(() => {});
-    }
+    await sweep(path.join(cache.directory, name), (entry) => isWork || entry.startsWith('.'), now);
+  }
+}
+
+/** Deletes what killed processes have left of their attempts to write this file. */
+export function sweepBeside(file: string): Promise<void> {
+  return sweep(path.dirname(file), (entry) => isUnfinished(entry, path.basename(file)), Date.now());
+}
+
+async function sweep(directory: string, isWork: (entry: string) => boolean, now: number): Promise<void> {
+  for (const entry of await readdir(directory).catch(() => [])) {
+    const file = path.join(directory, entry);
+    if (!isWork(entry) || !(await isAbandoned(file, now))) continue;
+    // Ignore errors: the files may belong to another user, or a killed build's compiler may still write
+    // there. The next build tries again.
+    await rm(file, { recursive: true, force: true }).catch(() => {});
   }
 }
 

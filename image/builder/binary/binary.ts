@@ -4,7 +4,7 @@
  * static file. The results of compiling, linking and merging are cached by their inputs.
  */
 import { hash } from 'node:crypto';
-import { chmod, copyFile, mkdir, readdir, readFile, rename, writeFile } from 'node:fs/promises';
+import { chmod, copyFile, mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { commitOf } from '../../../runtime/base/version.ts';
 import { encodeNotices, type Notices, noticesFile } from '../../../runtime/machine/licenses/notices.ts';
@@ -12,6 +12,7 @@ import { cached, cacheKey } from '../../base/cache/cache.ts';
 import { temporaryDirectory } from '../../base/cache/temporary.ts';
 import type { Progress } from '../../base/progress.ts';
 import type { BuildContext } from '../context.ts';
+import { writeAtomically } from '../disk/write-atomically.ts';
 import { hostArchitecture } from '../tools/tools.ts';
 import { makeApplication } from './application/application.ts';
 import { bundleRuntime, type EntryPoints, type Linkage } from './bundle.ts';
@@ -170,10 +171,10 @@ async function buildDynamic(options: BinaryOptions): Promise<string> {
  */
 export async function placeBinary(source: string, file: string): Promise<void> {
   await mkdir(path.dirname(file), { recursive: true });
-  const unfinished = `${file}.${process.pid}`;
-  await copyFile(source, unfinished);
-  await chmod(unfinished, 0o755);
-  await rename(unfinished, file);
+  await writeAtomically(file, async (_, unfinished) => {
+    await copyFile(source, unfinished);
+    await chmod(unfinished, 0o755);
+  });
 }
 
 function step<T>(options: BinaryOptions, name: string, work: () => Promise<T>): Promise<T> {

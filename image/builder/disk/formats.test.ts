@@ -198,6 +198,17 @@ t.test(
   },
 );
 
+t.test('writeAtomically removes what a killed build has left of that file, and nothing else', async (t) => {
+  const directory = t.testdir({ '.disk.raw.1': 'the user’s', 'disk.raw.2': 'the user’s' });
+  const output = path.join(directory, 'disk.raw');
+  const program = `const { writeAtomically } = await import(process.argv[1]);
+    await writeAtomically(process.argv[2], async () => process.kill(process.pid, 'SIGKILL'));`;
+  spawnSync(process.execPath, ['-e', program, import.meta.resolve('./write-atomically.ts'), output]);
+  t.equal(readdirSync(directory).length, 3);
+  await writeAtomically(output, (file) => file.writeFile('whole'));
+  t.same(readdirSync(directory).sort(), ['.disk.raw.1', 'disk.raw', 'disk.raw.2']);
+});
+
 t.test(
   'writeBlockMap maps all needed blocks, including zeros of a root file system and of FAT tables',
   async (t) => {

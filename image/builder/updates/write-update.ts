@@ -4,7 +4,7 @@
  * file.
  */
 import { createHash } from 'node:crypto';
-import { type FileHandle, open, rename, stat } from 'node:fs/promises';
+import { type FileHandle, open, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { encryptFrame, keyFingerprintOf } from '../../../runtime/machine/updates/encryption.ts';
 import {
@@ -15,6 +15,7 @@ import {
 } from '../../../runtime/machine/updates/format.ts';
 import type { BuildContext } from '../context.ts';
 import { compressedFrames } from '../disk/compress.ts';
+import { writeAtomically } from '../disk/write-atomically.ts';
 import { pieces, sha256OfFile } from '../disk/write-disk.ts';
 
 /** A part before it is compressed. */
@@ -45,14 +46,10 @@ export async function writeUpdate(options: UpdateOptions): Promise<void> {
     for (const source of options.sources) parts.push(await storePart(options, source, stored));
   }
   const head = await signedHead(options, parts);
-  // Write to another name first, so that an interrupted build leaves no file that looks finished.
-  const unfinished = `${options.output}.${process.pid}`;
-  {
-    await using output = await open(unfinished, 'w');
+  await writeAtomically(options.output, async (output) => {
     await output.writeFile(head);
     for await (const { piece } of pieces(storedFile)) await output.writeFile(piece);
-  }
-  await rename(unfinished, options.output);
+  });
 }
 
 /** Returns all bytes of an update file before its parts. */
