@@ -79,7 +79,7 @@ function explain({ kind, namespace, name, node, pods, cause, claim }: PointFacts
     case 'noController':
       return ['nothing replaces a single pod', 'Run it in a Deployment or StatefulSet.'];
     case 'noQuorum':
-      return ['the cluster needs that machine to move pods', 'Make the cluster highly available.'];
+      return ['the cluster needs that machine to move pods', 'Keep at least three machines online.'];
     case 'together':
       return [
         `all its ${pods} ready pods run on ${node}`,

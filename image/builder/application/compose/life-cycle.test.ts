@@ -50,6 +50,20 @@ volumes: { d: }`);
   t.match((await one('restartUnhealthy: true')).warnings, [/has a health check/]);
 });
 
+t.test('start_interval checks a starting service more often, and restarts none by itself', async (t) => {
+  const check = 'image: a:1, healthcheck: { test: ok, start_period: 40s, start_interval: 2s }';
+  const { pod } = await openCompose(t).render(`services:
+  plain: { ${check} }
+  strict: { ${check}, x-trivet: { restartUnhealthy: true } }`);
+  const probes = (failureThreshold: number) => ({
+    containers: [
+      { startupProbe: { periodSeconds: 2, failureThreshold }, readinessProbe: { periodSeconds: 10 } },
+    ],
+  });
+  t.has(pod('plain'), probes(2 ** 31 - 1));
+  t.has(pod('strict'), probes((40 + 3 * 30) / 2));
+});
+
 t.test('limits that cannot work are named', async (t) => {
   const one = (keys: string) => openCompose(t).render(`services:\n  a: { image: a:1, ${keys} }`);
   await t.rejects(one('ulimits: { files: 9 }'), /ulimits.files: use one of/);

@@ -51,11 +51,24 @@ export function probesOf(
   return {
     readinessProbe: health,
     livenessProbe: health && extension.restartUnhealthy ? { ...health, initialDelaySeconds } : undefined,
-    startupProbe: health && sidecarsOf(group).includes(member) ? { ...health, ...patience } : undefined,
+    startupProbe:
+      health &&
+      (quickStart(member, health) ??
+        (sidecarsOf(group).includes(member) ? { ...health, ...patience } : undefined)),
   };
 }
 
-function healthProbe({ at, service }: Member, hidden: HiddenWords): object {
+/** Returns the startup probe for a `start_interval`. As in Docker, it counts only with a `start_period`. */
+function quickStart({ service, extension }: Member, health: ReturnType<typeof healthProbe>) {
+  const { start_period: startSeconds = 0, start_interval: interval = 0 } = service.healthcheck ?? {};
+  const periodSeconds = Math.ceil(interval);
+  if (startSeconds === 0 || periodSeconds === 0 || periodSeconds >= health.periodSeconds) return undefined;
+  const seconds = startSeconds + health.periodSeconds * health.failureThreshold;
+  const failureThreshold = extension.restartUnhealthy ? Math.ceil(seconds / periodSeconds) : endless;
+  return { ...health, periodSeconds, failureThreshold };
+}
+
+function healthProbe({ at, service }: Member, hidden: HiddenWords) {
   const { test: [form, ...words] = [], ...written } = service.healthcheck ?? {};
   const parts = words.map((_, index) => [...at, 'healthcheck', 'test', index + 1]);
   const script = words.join(' ');
