@@ -1,6 +1,7 @@
 /** Reads and marks claims, and stops their pods. */
 
 import { AdminRefusal } from '../../admin/server.ts';
+import { backoff } from '../../base/backoff.ts';
 import { pause } from '../../base/clock.ts';
 import type { ApiObject, ClaimObject, PodObject, Typed } from '../../kubernetes/api/objects/object-bytes.ts';
 import type { Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
@@ -55,15 +56,21 @@ export async function placedUsersOf(site: ClaimContext, claim: ClaimObject): Pro
   return (await usersOf(site, claim)).filter((pod) => pod.spec?.nodeName);
 }
 
+/** The pause before the next look at something that a command waits for. Most steps end within a moment. */
+export function pauseAfter(looks: number): number {
+  return backoff(looks, { first: 25, max: 500, growth: 'linear' });
+}
+
 /** Resolves when the pods are gone. Mark their claim first, so that their replacements wait. */
 export async function stopPods(
   { client, clock, signal }: ComponentContext,
   pods: readonly PodObject[],
 ): Promise<void> {
   for (const pod of pods) await perform(client, removalOf(resources.pods, pod));
+  let looks = 0;
   for (const { metadata } of pods)
     while ((await client.find(refIn(resources.pods, metadata)))?.metadata.uid === metadata.uid) {
-      await pause(clock, 500, signal);
+      await pause(clock, pauseAfter(looks++), signal);
       signal.throwIfAborted();
     }
 }

@@ -12,6 +12,7 @@ import { hexOf } from '../../images/store/blob-store.ts';
 import { loadedRecords, type SiteImage } from '../../images/store/record.ts';
 import { backupCalls } from '../calls.ts';
 import { backupPaths } from '../paths.ts';
+import { createRepository } from '../restic/create-repository.ts';
 import { despiteRepairs, summaryOf } from '../restic/output.ts';
 import { runRestic } from '../restic/run-restic.ts';
 import { openSession } from '../restic/session.ts';
@@ -69,7 +70,7 @@ export async function saveOwnImages(site: BackupContext, repository: Repository)
     distinct(saved.flatMap(({ blobs }) => blobs)).map(({ digest }) => `${hexOf(digest)}\n`),
   );
   const { folder } = repository;
-  if (folder !== '') await runRestic(session, ['init']);
+  if (folder !== '') await createRepository(session, repository.password);
   // The list of files changes, so restic must find the previous snapshot by its tag.
   const group = [`--host=${site.credentials().clusterId}`, '--tag=images', '--group-by=host,tags'];
   const words = ['backup', '--json', '--no-scan', ...group, `--files-from-verbatim=${list}`];

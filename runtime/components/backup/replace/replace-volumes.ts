@@ -16,7 +16,7 @@ import {
   restoreIdOf,
 } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
 import { annotate } from '../../annotate.ts';
-import { claimRefOf, refusal, volumeRefOf } from '../claims.ts';
+import { claimRefOf, pauseAfter, refusal, volumeRefOf } from '../claims.ts';
 import { accessObject, orderRef } from '../restore/orders.ts';
 import type { BackupContext } from '../site.ts';
 import { isRetained } from '../volumes/plan-volumes.ts';
@@ -94,7 +94,7 @@ async function untilDone(
   id: string,
   { signal, emit }: Caller,
 ): Promise<void> {
-  for (let shown = ''; ; await pause(clock, 500, signal)) {
+  for (let shown = '', looks = 0; ; await pause(clock, pauseAfter(looks++), signal)) {
     signal.throwIfAborted();
     const stored = await client.find(orderRef(id)).catch(() => undefined);
     // An election must not end the command.
@@ -107,8 +107,9 @@ async function untilDone(
     if (step === 'done') return;
     if (step === 'failed') throw new AdminRefusal('failed', describeReplacement(replacement).join());
     const text = problem && step !== 'release' ? `${problem} The cluster keeps trying.` : activities[step];
-    if (text !== shown) emit({ text });
-    shown = text;
+    if (text === shown) continue;
+    emit({ text });
+    [shown, looks] = [text, 0];
   }
 }
 

@@ -9,6 +9,7 @@ import { Durations } from '../../../kubernetes/client/machinery/durations.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { perform, removalOf } from '../../../kubernetes/client/writes.ts';
 import { replacementIdOf } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
+import { pauseAfter } from '../claims.ts';
 import { noSpace } from '../restic/output.ts';
 import { orderRef } from '../restore/orders.ts';
 import type { BackupContext, LeaderContext } from '../site.ts';
@@ -57,11 +58,15 @@ export async function runReplacements(site: LeaderContext): Promise<void> {
     unrecorded.endRound();
   };
   let mustLook = true;
+  let early = 0;
   const failure = 'the moves and restores of PVCs could not be read';
   await repeat({ ...site, ...followingClaims(claims), failure }, async () => {
     const marked = claims.lister.all().filter(replacementIdOf);
     if (mustLook || marked.length > 0) await round(marked);
     mustLook = marked.length > 0;
+    // The record of a marked claim follows in a moment.
+    early = marked.every((claim) => started.has(replacementIdOf(claim))) ? 0 : early + 1;
+    if (early > 0) return pauseAfter(early);
     return mustLook ? roundMilliseconds : undefined;
   });
 }
@@ -70,6 +75,7 @@ export async function runReplacements(site: LeaderContext): Promise<void> {
 async function carryOut(site: BackupContext, id: string): Promise<void> {
   const { client, clock, log, signal } = site;
   const failing = new Durations(clock.now);
+  let looks = 0;
   while (!signal.aborted) {
     failing.endRound();
     try {
@@ -92,8 +98,8 @@ async function carryOut(site: BackupContext, id: string): Promise<void> {
           `the ${replacement.kind} of a PVC goes on`,
         );
       }
-      if (change.step === undefined)
-        await pause(clock, change.problem ? retryMilliseconds : roundMilliseconds / 2, signal);
+      if (change.step !== undefined) looks = 0;
+      else await pause(clock, change.problem ? retryMilliseconds : pauseAfter(looks++), signal);
     } catch {
       // The API is away, or another node leads.
       await pause(clock, retryMilliseconds, signal);

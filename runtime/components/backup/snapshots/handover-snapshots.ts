@@ -19,14 +19,12 @@ import { claimSpecOf } from '../../../kubernetes/controllers/volumes/find-volume
 import { replacementIdOf } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
 import type { FingerprintOptions, SnapshotSet } from '../../release-snapshots.ts';
 import { backupCalls } from '../calls.ts';
-import { refusal } from '../claims.ts';
+import { pauseAfter, refusal } from '../claims.ts';
 import { maxFingerprintSeconds } from '../copy/handover.ts';
 import type { BackupContext } from '../site.ts';
 import { isManaged, nodeOf, nodeOfBoth } from '../volumes/plan-volumes.ts';
 import { copiesDirectly, requireBound, requireSources } from './plan-copies.ts';
 import { takeSnapshots } from './take-snapshots.ts';
-
-const pollMilliseconds = 500;
 
 /** Returns the snapshots of the set's claims in any state, by `NAMESPACE/NAME` of their sources. */
 export async function readCopies({ client }: BackupContext, { id, claims }: SnapshotSet) {
@@ -62,7 +60,7 @@ export async function beginSnapshots(
 
 /** Waits until each copy has its files or is gone. `run-clones.ts` deletes those that were given up. */
 async function untilSettled(site: BackupContext, set: SnapshotSet, signal: AbortSignal) {
-  for (; ; await pause(site.clock, pollMilliseconds, signal)) {
+  for (let looks = 0; ; await pause(site.clock, pauseAfter(looks++), signal)) {
     signal.throwIfAborted();
     const copies = await readCopies(site, set);
     if ([...copies.values()].every((copy) => hasFiles(copy) && replacementIdOf(copy) === '')) return copies;

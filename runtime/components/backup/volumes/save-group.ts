@@ -15,6 +15,7 @@ import { podUidLabel } from '../../../kubernetes/node/pods/labels.ts';
 import type { SaveJob } from '../calls.ts';
 import { claimRefOf } from '../claims.ts';
 import { backupPaths } from '../paths.ts';
+import { createRepository } from '../restic/create-repository.ts';
 import { despiteRepairs } from '../restic/output.ts';
 import { openSession } from '../restic/session.ts';
 import { startVolumeContainer } from '../restic/volume-container.ts';
@@ -68,7 +69,7 @@ async function save(
   const { restic, sync } = stack.use(
     await startVolumeContainer(engine, session, opened, 'read', isPrivileged),
   );
-  if (repository.folder !== '') await restic(['init']);
+  if (repository.folder !== '') await createRepository(session, repository.password);
   const paths = [...opened.keys()].map((name) => `/volumes/${name}`);
   const words = [
     'backup',
