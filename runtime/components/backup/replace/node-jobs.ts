@@ -148,7 +148,9 @@ export async function fillNewVolume(site: BackupContext, { replacement, index }:
     const filling = { id, address, source, overwrites: 'nothing' } as const;
     await fillVolume(site, staging, filling, disk === null ? undefined : () => checkRoom(site, disk));
   }
-  await annotate(site.client, stagingRef(id, index), { [filledAnnotation]: source.snapshot });
+  // The change of the volume lets its node report the new files at once.
+  for (const ref of [volumeRefOf(staging), stagingRef(id, index)])
+    await annotate(site.client, ref, { [filledAnnotation]: source.snapshot });
 }
 
 export async function placeOnDisk(
