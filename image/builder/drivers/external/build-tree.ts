@@ -27,7 +27,6 @@ const headerFolders = /^usr\/src\/[^/]+-common[^/]*\/(include|arch)(?=\/|$)/;
 /** Fills `root`, and returns the environment for the programs in it. */
 export async function layOutBuildTree(root: string, build: KernelBuild): Promise<Record<string, string>> {
   const { architecture, kernelVersion, trees } = build;
-  // With vmlinux, modules would get type information for BPF, which only makes them larger.
   for (const tree of Object.values(trees))
     for (const name of new Set((await listTree(tree)).map((file) => headerFolders.exec(file)?.[0] ?? file))) {
       if (headerFolders.test(name)) await placeLink(root, name, path.resolve(tree, name));
@@ -59,7 +58,9 @@ export function machineOf({ multiarch }: Architecture): string {
 export async function redirectPaths(root: string, file: string): Promise<void> {
   const status = await lstat(path.join(root, file));
   if (!status.isFile()) return;
-  const text = (await readFile(path.join(root, file), 'latin1')).replace(
+  const saved = (await readFile(path.join(root, file), 'latin1')).replace(/^\xef\xbb\xbf/, '');
+  // Bash and make keep the line ends of Windows in their values. Other scripts may end with an archive.
+  const text = (/^[^\n]*\r\n/.test(saved) ? saved.replaceAll('\r\n', '\n') : saved).replace(
     /(?<![\w)}./])\/(?:usr\/)?(lib\/modules|src(?=\/linux-headers|")|etc\/dkms|var\/lib\/dkms)\b/g,
     (whole, name: string) =>
       Buffer.from(root).toString('latin1') + (name.startsWith('lib') ? `/usr/${name}` : whole),

@@ -4,10 +4,12 @@ import {
   appendFileSync,
   chmodSync,
   cpSync,
+  mkdirSync,
   mkdtempSync,
   readdirSync,
   readFileSync,
   rmSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -107,6 +109,16 @@ await t.test(
     );
     t.notOk(modules[0]!.includes(directory), 'the module does not name the folder of the build');
 
+    mkdirSync(at('greeting/include'));
+    writeFileSync(at('greeting/include/own.h'), '');
+    appendFileSync(at('greeting/greeting.c'), '#include <own.h>\n');
+    writeFileSync(at('greeting/Kbuild'), '\ufeffobj-m += greeting.o\r\nccflags-y += -I$(PWD)/include\r\n');
+    t.equal((await compile()).length, 1, 'a file from Windows, with headers below $(PWD)');
+
+    symlinkSync('../../other.h', at('greeting/include/other.h'));
+    await t.rejects(compile(), /include\/other.h in greeting is a link to \S+ outside the folder/);
+    rmSync(at('greeting/include/other.h'));
+
     appendFileSync(
       at('greeting/greeting.c'),
       'int gone(void);\nint use(void);\nint use(void) { return gone(); }\n',
@@ -115,8 +127,11 @@ await t.test(
 
     const settings = 'PACKAGE_NAME=greeting\nPACKAGE_VERSION=1\nDEST_MODULE_LOCATION[0]=/extra\n';
     writeFileSync(at('greeting/dkms.conf'), settings);
-    appendFileSync(at('greeting/greeting.c'), '#include <linux/removed.h>\n');
+    writeFileSync(at('greeting/greeting.c'), '#include <linux/removed.h>\n');
     await t.rejects(compile(), /does not compile.*\n.*greeting\.c:\d+:\d+: fatal error: linux\/removed\.h/);
+
+    writeFileSync(at('greeting/dkms.conf'), `${settings}MAKE[0]="make\nBUILT_MODULE_NAME[1]=second\n`);
+    await t.rejects(compile(), /correct the dkms.conf of greeting: line 4: unexpected EOF/);
 
     writeFileSync(at('greeting/dkms.conf'), `${settings}BUILD_EXCLUSIVE_CONFIG='!CONFIG_PREEMPT_RT'\n`);
     await t.rejects(compile(), /the dkms.conf of greeting rules out Linux .*-rt-amd64/);

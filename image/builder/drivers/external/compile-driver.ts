@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { readdir, readFile, rename, rm } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import path from 'node:path';
+import { messageOf } from '../../../../runtime/base/message-of.ts';
 import { BuildError } from '../../../base/build-error.ts';
 import { type Cache, cached, cacheKey } from '../../../base/cache/cache.ts';
 import { walk } from '../../../base/file-tree/file-tree.ts';
@@ -19,7 +20,7 @@ export interface DriverSource {
 }
 
 /** Raise this when a change of this folder changes the modules. */
-const method = 1;
+const method = 2;
 const buildFiles = /(^|\/)(Makefile[^/]*|GNUmakefile|Kbuild|configure|dkms\.conf|[^/]+\.(mk|sh))$/;
 const errorLine = /\b(error|ERROR|Error!)[: ]|\*\*\* (?!\[)|not found$/;
 const maxShownLines = 12;
@@ -46,6 +47,11 @@ export async function compileDriver(
     for (const { path: name, node } of walk(tree)) {
       // The folder may have modules for the developer's own kernel.
       if (node.kind === 'directory' || name.endsWith('.ko')) continue;
+      if (node.kind === 'link' && /^(\/|\.\.(\/|$))/.test(targetOf(name, node.target)))
+        throw new BuildError(
+          'recipe',
+          `kernel.drivers: ${name} in ${source.title} is a link to ${node.target}, outside the folder: copy that file into the folder.`,
+        );
       await placeCopy(root, `driver/${name}`, path.join(source.folder, name));
       if (buildFiles.test(name)) await redirectPaths(root, `driver/${name}`);
     }
@@ -60,6 +66,10 @@ export async function compileDriver(
   return await Array.fromAsync((await readdir(directory)).sort(), (name) =>
     readFile(path.join(directory, name)),
   );
+}
+
+function targetOf(link: string, target: string): string {
+  return path.isAbsolute(target) ? target : path.join(path.dirname(link), target);
 }
 
 interface Job {
@@ -85,7 +95,10 @@ async function makeModules(job: Job): Promise<readonly string[]> {
     ? ['bash', await prepareDkms(job), `${root}/var/lib/dkms`]
     : ['make', forMake, `${root}/driver`];
   const lines: string[] = [];
-  const options = { env, cwd: root, shownAs: program, onLine: (line: string) => lines.push(line) };
+  // Makefiles find their headers below $(PWD).
+  const cwd = program === 'make' ? results : root;
+  const onLine = (line: string) => lines.push(line);
+  const options = { env: { ...env, PWD: cwd }, cwd, shownAs: program, onLine };
   await run(`${root}/usr/bin/${program}`, words, options).catch(async (cause) => {
     throw await explainFailure(job, lines, cause);
   });
@@ -100,7 +113,16 @@ async function makeModules(job: Job): Promise<readonly string[]> {
 /** Moves the sources to where DKMS expects them, which it does itself only for root. Returns its command. */
 async function prepareDkms({ root, env, build, source }: Job): Promise<readonly string[]> {
   const script = '. ./dkms.conf >&2; echo "$PACKAGE_NAME/$PACKAGE_VERSION"';
-  const { stdout } = await run(`${root}/usr/bin/bash`, ['-c', script], { env, cwd: `${root}/driver` });
+  const bash = (...words: string[]) =>
+    run(`${root}/usr/bin/bash`, words, { env, cwd: `${root}/driver`, shownAs: 'bash' });
+  // DKMS would ignore the rest of the file, and so leave modules out.
+  await bash('-n', 'dkms.conf').catch((cause: unknown) => {
+    const [line = 'a syntax error'] = /line \d+: .*/.exec(messageOf(cause)) ?? [];
+    throw new BuildError('recipe', `kernel.drivers: correct the dkms.conf of ${source.title}: ${line}`, {
+      cause,
+    });
+  });
+  const { stdout } = await bash('-c', script);
   const module = stdout.trim();
   if (!/^\w[\w.+-]*\/\w[\w.+~-]*$/.test(module))
     throw new BuildError(
@@ -134,6 +156,9 @@ async function explainFailure({ root, cache, build, source }: Job, printed: stri
     [
       `kernel.drivers: ${source.title} does not compile for ${kernel}: ${remedy}.`,
       ...shown.map((line) => `  ${line.slice(0, 300)}`),
+      ...(ofMake.length > 0
+        ? []
+        : ['If the driver needs its own make command, name it in a dkms.conf, as MAKE[0].']),
       `The whole output is in ${path.join(cache.directory, log)}.`,
     ].join('\n'),
     { cause },
