@@ -50,7 +50,7 @@ export async function installBatch(directory: string, input: Input): Promise<voi
     directory,
     machines,
     image: files,
-    withoutDevices: input.texts('without-device'),
+    withoutDevices: input.texts('withoutDevice'),
     onChange: () => (redraw ??= setTimeout(show, redrawMilliseconds)),
   });
   const server = await serveLine({ ...at, line, files, onError: (text) => view.say(`error: ${text}`) });

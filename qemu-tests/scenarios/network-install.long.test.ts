@@ -4,7 +4,7 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
 import { openCache } from '../../image/base/cache/cache.ts';
@@ -104,6 +104,13 @@ t.test('a rack is installed and tested over the network, and forms its cluster l
 
   const untouched = await sha256OfFile(stranger.diskFile);
   await Promise.all([uefi, bios, stranger].map(startInFactory));
+  // As after a repair with a new card, the disk then has a token that the command has forgotten.
+  const repaired = untilShown(/PC-n2 .*(installed|starting)/).then(async () => {
+    await bios.cutPower();
+    const [, { id }] = JSON.parse(readFileSync(at('batch/devices.json'), 'utf8')).devices;
+    rmSync(at(`batch/installation/${id}.json`));
+    await startInFactory(bios);
+  });
   await untilShown(/not in the batch: PC-n4/);
   await untilShown(/PC-n[12] .*installing/);
   await stranger.cutPower();
@@ -113,6 +120,7 @@ t.test('a rack is installed and tested over the network, and forms its cluster l
   await waitUntil({ what: 'the third machine writes', limitSeconds, pauseMilliseconds: 20 }, isWriting);
   await cut.cutPower();
   await startInFactory(cut);
+  await repaired;
   await untilShown(/3 of 3 passed/);
   t.strictSame(await command.ended, [0, null]);
   t.match(cut.console.lines.join('\n'), 'has an unfinished installation');

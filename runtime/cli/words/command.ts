@@ -65,6 +65,9 @@ export interface OptionRule {
   readonly excludes?: readonly string[];
 }
 
+/** With a dash, the name would never be found, and the option would be ignored. */
+type CamelCase<Name extends string> = Name extends `${string}-${string}` ? never : Name;
+
 /** The arguments and options that the user typed, as text. */
 export class Input {
   readonly args: readonly string[];
@@ -89,31 +92,31 @@ export class Input {
     return onlyReads.includes(this.args[0] ?? '');
   }
 
-  without(name: string): Input {
+  without<Name extends string>(name: CamelCase<Name>): Input {
     return new Input(this.args, { ...this.#options, [name]: undefined }, this.command);
   }
 
-  flag(name: string): boolean {
+  flag<Name extends string>(name: CamelCase<Name>): boolean {
     return Boolean(this.#options[name]);
   }
 
-  text(name: string): string | undefined {
+  text<Name extends string>(name: CamelCase<Name>): string | undefined {
     const value = this.#options[name];
     return value === undefined ? undefined : String(value);
   }
 
   /** All values of an option that may be repeated. */
-  texts(name: string): readonly string[] {
+  texts<Name extends string>(name: CamelCase<Name>): readonly string[] {
     return [this.#options[name] ?? []].flat().map(String);
   }
 
   /** Like `count`, for an option without a default. */
-  countIfGiven(name: string, least: number): number | undefined {
-    return this.#options[name] === undefined ? undefined : this.count(name, least);
+  countIfGiven<Name extends string>(name: CamelCase<Name>, least: number): number | undefined {
+    return this.#options[name] === undefined ? undefined : this.count<Name>(name, least);
   }
 
   /** Throws a usage error unless the value is a whole number of at least `least`. */
-  count(name: string, least: number): number {
+  count<Name extends string>(name: CamelCase<Name>, least: number): number {
     const value = this.#options[name];
     const number = Number(value);
     if (Number.isSafeInteger(number) && number >= least && value !== '') return number;

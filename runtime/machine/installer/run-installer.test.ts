@@ -1,5 +1,6 @@
+import { execFileSync } from 'node:child_process';
 import { randomBytes, randomUUID } from 'node:crypto';
-import { closeSync, openSync, readFileSync, writeFileSync, writeSync } from 'node:fs';
+import { closeSync, openSync, readFileSync, truncateSync, writeFileSync, writeSync } from 'node:fs';
 import t, { type Test } from 'tap';
 import { decodeTable } from '../../base/formats/gpt/gpt.ts';
 import { readContent } from '../disks/disk-content.ts';
@@ -124,4 +125,25 @@ t.test('runInstaller writes the code for a BIOS, and repeats that after a power 
   t.ok(isUnfinished(disk.file));
   damage(4096);
   t.notOk(isUnfinished(disk.file), 'another program has taken the disk');
+});
+
+t.test('over the network, only a system that still waits for its test is replaced', async (t) => {
+  const bootWith = async (marker: string | null) => {
+    const { disk, boot, manifest, paths } = await openMachine(t);
+    const esp = `${paths.medium}/esp`;
+    truncateSync(esp, mebibyte);
+    execFileSync('/usr/sbin/mkfs.fat', [esp]);
+    const contents = { ...manifest.contents, esp: await describeContent(esp) };
+    writeFileSync(paths.manifest, JSON.stringify({ ...manifest, contents }));
+    const run = (program: string, ...words: string[]): string => {
+      if (program === 'mount' && words.includes('ro') && marker !== null)
+        writeFileSync(`${words.at(-1)}/line-test.url`, marker);
+      return 'Boot0004* Trivet\tHD(1)';
+    };
+    const listDisks = () => [foundDisk({ ...disk, reservedFor: 'system' })];
+    return await boot({ reportUrl: 'http://line/new', listDisks, run });
+  };
+  t.match(await bootWith('http://line/new'), /ALREADY INSTALLED.*restart$/s);
+  t.match(await bootWith('http://line/old'), /\nINSTALLED on.*restart$/s);
+  t.match(await bootWith(null), /Nothing was written.*with a bundle or with data.*halt$/s);
 });

@@ -1,10 +1,12 @@
 /** The installer from start to end. It checks the machine and the whole medium before it writes. */
 
 import { existsSync } from 'node:fs';
-import { copyFile, mkdir, readFile, truncate, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, mkdtemp, readFile, truncate, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { readTextIfPresent } from '../../base/files/durable.ts';
 import { sectorSize } from '../../base/formats/gpt/layout.ts';
 import { messageOf } from '../../base/message-of.ts';
+import { orNull } from '../../base/or-null.ts';
 import { bundleNames, lineTestName } from './factory-protocol.ts';
 import type { InstallerHost } from './installer-host.ts';
 import {
@@ -14,7 +16,7 @@ import {
   machinesFile,
   trimFat,
 } from './medium.ts';
-import { type FoundDisk, formatDisks, planInstallation } from './plan-installation.ts';
+import { type FoundDisk, formatDisks, type InstallationStep, planInstallation } from './plan-installation.ts';
 import { type SystemOptions, writeSystem } from './write-system.ts';
 
 /** A disk that appears late could be the installed one, or a second match. */
@@ -26,7 +28,8 @@ const incomplete = 'The image has not arrived whole. The machine needs three tim
 export async function runInstaller(host: InstallerHost): Promise<boolean> {
   const manifest = JSON.parse(await readFile(host.paths.manifest, 'utf8')) as InstallerManifest;
   host.tell(`Installer of ${manifest.title}\nLooking for disks`);
-  const step = await observeDisks(host, manifest);
+  let step = await observeDisks(host, manifest);
+  if (step.kind === 'start' && host.reportUrl) step = await planOnLine(host, manifest, step.disk);
   if (step.kind === 'refuse') return refuse(host, step.reason);
   const { file } = step.disk;
   if (step.kind === 'start') host.tell(`ALREADY INSTALLED on ${file}. Nothing was written.`);
@@ -55,6 +58,30 @@ async function observeDisks(host: InstallerHost, manifest: InstallerManifest) {
     }
     await host.pauseOneSecond();
   }
+}
+
+/**
+ * A system that still waits for its test has never run its agent, so it has no data. It is replaced if it is
+ * another image, or reports to another address. Any other system would start as at a customer's site.
+ */
+async function planOnLine(
+  host: InstallerHost,
+  manifest: InstallerManifest,
+  disk: FoundDisk,
+): Promise<InstallationStep> {
+  const directory = await mkdtemp(path.join(host.paths.work, 'installed-'));
+  const url = orNull(() => {
+    host.run('mount', '-t', 'vfat', '-o', 'ro', `${disk.file.replace(/\d$/, '$&p')}1`, directory);
+    try {
+      return readTextIfPresent(path.join(directory, lineTestName));
+    } finally {
+      host.run('umount', directory);
+    }
+  });
+  if (url === host.reportUrl) return { kind: 'start', disk };
+  if (url !== null) return planInstallation(manifest, host.listDisks(), true);
+  const reason = `${disk.file} has Trivet with a bundle or with data. To install it again, erase that disk first.`;
+  return { kind: 'refuse', reason };
 }
 
 async function install(host: InstallerHost, manifest: InstallerManifest, disk: FoundDisk): Promise<boolean> {

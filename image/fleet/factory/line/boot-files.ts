@@ -2,6 +2,7 @@
  * Takes an installer apart for a start over the network. The machine gets the installer's kernel, and one
  * initrd that also has the files of the medium, so that it needs no driver to load them.
  */
+import { hash } from 'node:crypto';
 import { readFile, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { factoryProtocol } from '../../../../runtime/machine/installer/factory-protocol.ts';
@@ -18,6 +19,8 @@ export interface BootFiles {
   readonly initrd: string;
   readonly commandLine: string;
   readonly version: string;
+  /** Differs between two builds of the same version. */
+  readonly imageId: string;
   readonly startsFromBios: boolean;
 }
 
@@ -61,6 +64,7 @@ export async function unpackInstaller(tools: Tools, iso: string, directory: stri
     initrd: at('initrd'),
     commandLine: String(sectionOf('.cmdline')).replace(/\0+$/, ''),
     version: manifest.title,
+    imageId: hash('sha256', JSON.stringify(manifest.contents)).slice(0, 16),
     startsFromBios: manifest.bios !== undefined,
   };
 }

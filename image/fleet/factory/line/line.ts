@@ -3,6 +3,7 @@
  * that a restarted command installs no finished machine again, and hands out no bundle again.
  */
 import { randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import path from 'node:path';
 import {
   makeDirectoryDurably,
@@ -76,12 +77,18 @@ export class Line {
       this.#options.onChange();
       return null;
     }
+    // After a repair, a person deletes the file, also while the command runs.
+    if (!existsSync(this.#fileOf(machine))) {
+      this.#byToken.delete(this.#progress.get(machine)?.token ?? '');
+      this.#progress.delete(machine);
+    }
     const known = this.#progress.get(machine);
     const { version, startsFromBios } = this.#options.image;
     const { installs, change } = planBoot(known, request, startsFromBios);
     const token = known?.token ?? randomBytes(16).toString('hex');
     const first = { step: 'loading', detail: '', card: request.card, otherCards: [], changedAt: '' } as const;
-    if (change !== null) this.#change(machine, known ?? { ...first, otherCards: [], token, version }, change);
+    const before = known ?? { ...first, otherCards: [], token, version };
+    if (change !== null) this.#change(machine, installs ? { ...before, version } : before, change);
     return installs ? token : null;
   }
 
@@ -97,7 +104,7 @@ export class Line {
     if (machine === undefined || known === undefined) return null;
     const change = planReport(known, report, { ...this.#options, serial: machine.serial });
     if (change === null) return { failure: 'this serial number has its bundle already' };
-    // A disk that had a system keeps it, so only the system that is really there can say its version.
+    // A machine that starts from its disk may have an earlier image.
     const version = report.kind === 'tested' ? report.version : known.version;
     this.#change(machine, { ...known, version }, change);
     if (report.kind !== 'tested') return {};

@@ -30,6 +30,7 @@ async function serve(t: Test, directory: string, startsFromBios = true) {
     initrd: import.meta.filename,
     commandLine: 'quiet',
     version: 'shop 1',
+    imageId: 'abc',
     startsFromBios,
   };
   const line = new Line({ directory, machines, image: files, withoutDevices: ['scale'], onChange: () => {} });
@@ -46,7 +47,8 @@ async function serve(t: Test, directory: string, startsFromBios = true) {
   const base = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   /** Returns the token in the script; null if the machine is sent to its next boot device. */
   const boot = async (serial: string, more: Record<string, string> = {}): Promise<string | null> => {
-    const query = new URLSearchParams({ serial, card, platform: 'efi', ...more });
+    // As iPXE writes it.
+    const query = `${new URLSearchParams({ card, platform: 'efi', ...more })}&serial=${encodeURI(serial)}`;
     return (
       /^kernel \S+\/(\w{32})\/kernel quiet /m.exec(
         await (await fetch(`${base}/boot?${query}`)).text(),
@@ -96,6 +98,21 @@ t.test('other machines get nothing, and the table names them', async (t) => {
     /^00123 +pos-1 +failed +This image has encrypted data, and needs UEFI/,
     /^0 of 2 passed, 1 failed, 0 not seen; not in the batch: other, none \(52:54/,
   ]);
+});
+
+t.test('a serial number keeps its + and &', async (t) => {
+  const { line, boot } = await serve(t, t.testdir());
+  await boot('AB+12&3 %');
+  t.strictSame([...line.strangers], ['AB+12&3 %']);
+});
+
+t.test('a new card is served as soon as the machine’s file is deleted', async (t) => {
+  const directory = t.testdir();
+  const { boot, report } = await serve(t, directory);
+  const old = await boot('PC 1');
+  rmSync(`${directory}/installation/id0.json`);
+  t.ok(await boot('PC 1', { card: '52:54:00:00:00:02' }));
+  await t.rejects(report(old, good), /start it from the network/);
 });
 
 t.test('a machine with a fault gets no bundle, and may try again', async (t) => {

@@ -33,7 +33,8 @@ const nextDevice = '#!ipxe\nexit 1\n';
 
 /** The first script of each machine. It tells the server what only iPXE knows. */
 export function startScript({ address, port }: LineAddress): string {
-  const facts = { serial: 'serial:uristring', card: 'netX/mac', platform: 'platform' };
+  // The serial number is last, because iPXE leaves its + and & as they are.
+  const facts = { card: 'netX/mac', platform: 'platform', serial: 'serial:uristring' };
   const query = Object.entries(facts).map(([name, setting]) => `${name}=\${${setting}}`);
   return `#!ipxe\nchain http://${address}:${port}/boot?${query.join('&')} || exit 1\n`;
 }
@@ -61,9 +62,9 @@ export async function serveLine(options: ServeOptions): Promise<Server> {
 
 async function answer(options: ServeOptions, request: IncomingMessage, response: ServerResponse) {
   const { line, files } = options;
-  const { pathname = '', searchParams } = URL.parse(request.url ?? '', 'http://line') ?? {};
-  if (pathname === '/boot' && searchParams)
-    return void response.end(bootScript(options, searchParams, request.socket.remoteAddress ?? ''));
+  const { pathname = '', search = '' } = URL.parse(request.url ?? '', 'http://line') ?? {};
+  if (pathname === '/boot')
+    return void response.end(bootScript(options, search, request.socket.remoteAddress ?? ''));
   const [, token = '', name] = pathname.split('/');
   if ((name === 'kernel' || name === 'initrd') && line.isLoading(token)) {
     response.setHeader('content-length', statSync(files[name]).size);
@@ -72,11 +73,15 @@ async function answer(options: ServeOptions, request: IncomingMessage, response:
   const body = name === 'report' ? await readBody(request, maxReportBytes) : null;
   const report = orNull(() => reportSchema.parse(JSON.parse(String(body))));
   const result = report && line.report(token, report);
-  if (result === null) response.writeHead(404).end('the command serves a batch without this machine');
+  if (result === null)
+    response.writeHead(404).end('the command serves a batch without this machine: start it from the network');
   else response.end(JSON.stringify(result));
 }
 
-function bootScript(options: ServeOptions, query: URLSearchParams, from: string): string {
+function bootScript(options: ServeOptions, search: string, from: string): string {
+  const query = new URLSearchParams(
+    search.replace(/(?<=&serial=).*/, (serial) => serial.replace(/[+&]/g, encodeURIComponent)),
+  );
   const { line, files, address, prefix, port } = options;
   const card = query.get('card')?.toLowerCase() ?? '';
   if (!/^[0-9a-f]{2}(:[0-9a-f]{2}){5}$/.test(card) || !isIPv4(from)) return nextDevice;
@@ -85,7 +90,7 @@ function bootScript(options: ServeOptions, query: URLSearchParams, from: string)
   if (token === null) return nextDevice;
   const url = `http://${address}:${port}/${token}`;
   // The installer keeps the address that iPXE has leased, so it needs no DHCP client.
-  const words = `${reportVariable}=${url}/report trivet_card=${card} trivet_address=${from}/${prefix}`;
+  const words = `${reportVariable}=${url}/report/${files.imageId} trivet_card=${card} trivet_address=${from}/${prefix}`;
   // The kernel would otherwise unpack the initrd into a tmpfs, which takes only half of the free memory.
   const commands = [
     `kernel ${url}/kernel ${files.commandLine} rootfstype=ramfs ${words}`,
