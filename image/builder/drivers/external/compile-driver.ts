@@ -90,15 +90,14 @@ async function makeModules(job: Job): Promise<readonly string[]> {
       `kernel.drivers: ${source.title} has no dkms.conf, Kbuild or Makefile: name the folder that has one.`,
     );
   const kernel = `${root}/usr/lib/modules/${build.kernelVersion}/build`;
-  const forMake = ['-C', kernel, `M=${root}/driver`, `-j${availableParallelism()}`, 'modules'];
+  // Many Makefiles expect their own folder in $(PWD).
+  const folders = ['M', 'PWD'].map((name) => `${name}=${root}/driver`);
+  const forMake = ['-C', kernel, ...folders, `-j${availableParallelism()}`, 'modules'];
   const [program, words, results] = has('dkms.conf')
     ? ['bash', await prepareDkms(job), `${root}/var/lib/dkms`]
     : ['make', forMake, `${root}/driver`];
   const lines: string[] = [];
-  // Makefiles find their headers below $(PWD).
-  const cwd = program === 'make' ? results : root;
-  const onLine = (line: string) => lines.push(line);
-  const options = { env: { ...env, PWD: cwd }, cwd, shownAs: program, onLine };
+  const options = { env, cwd: root, shownAs: program, onLine: (line: string) => lines.push(line) };
   await run(`${root}/usr/bin/${program}`, words, options).catch(async (cause) => {
     throw await explainFailure(job, lines, cause);
   });

@@ -31,8 +31,10 @@ const withoutEffect: Readonly<Record<string, string>> = {
   attach: 'It is for development with Docker.',
   mac_address: 'A pod is not on the machine’s network. Use "network_mode: host" for that.',
   external_links: 'Reach other workloads by the name of their Service.',
+  cpuset:
+    'For CPUs of its own, set kernel.reservedCpus, and give it equal limits and reservations under deploy.resources.',
   device_cgroup_rules: 'List each device under "devices".',
-  [`blkio_config cpu_count cpu_percent cpu_period cpu_quota cpu_rt_period cpu_rt_runtime cpu_shares cpuset
+  [`blkio_config cpu_count cpu_percent cpu_period cpu_quota cpu_rt_period cpu_rt_runtime cpu_shares
     mem_swappiness memswap_limit oom_kill_disable oom_score_adj pids_limit storage_opt`]:
     'Use "cpus", "mem_limit" and "mem_reservation".',
   'cgroup cgroup_parent userns_mode uts volume_driver': 'Remove it.',
