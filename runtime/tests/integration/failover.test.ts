@@ -119,7 +119,9 @@ t.test('the cluster keeps three voters and two standbys, and replaces lost ones'
     const voters = status.nodes.filter((node) => node.role === 'voter');
     if (status.nodes.some((node) => node.id === lostId && node.online)) return null;
     const isWhole = voters.length === 3 && voters.every((node) => node.online) && status.highAvailability;
-    return isWhole && roleCount(status, 'standby') === 2 ? status : null;
+    // The lost voter is a standby for a moment.
+    const standbys = status.nodes.filter((node) => node.role === 'standby');
+    return isWhole && standbys.length === 2 && standbys.every((node) => node.online) ? status : null;
   });
   t.equal(repaired.nodes.find((node) => node.id === lostId)?.role, 'spare');
 
