@@ -86,3 +86,9 @@ t.test('the declarations load no library, and no code of a component', async (t)
     ['../machine/install/paths.ts', 'list.ts', 'storage/node/folders.ts'],
   );
 });
+
+t.test('what the first pod of an image needs does not wait for that pod', async (t) => {
+  // The cluster learns from `rollout` which manifests a machine's image has.
+  for (const name of ['containers', 'manifests', 'rollout'])
+    t.equal(components.find((one) => one.name === name)!.startsAfterPods, undefined, name);
+});

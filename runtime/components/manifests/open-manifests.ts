@@ -5,10 +5,13 @@ import { existsSync, watch } from '../../base/host/files.ts';
 import type { Problem } from '../../base/problems/problem.ts';
 import type { Input } from '../../base/repeat.ts';
 import type { ManifestSource } from '../../config/manifests-schema.ts';
+import { annotationOf } from '../../kubernetes/api/objects/object-state.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
+import type { Informer } from '../../kubernetes/client/machinery/informer.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import type { ComponentContext, Server } from '../component.ts';
+import { systemAnnotation } from '../nodes/system-facts.ts';
 import { componentClient } from '../runner/rights.ts';
 import { fleetInventory, imageInventory, inventoryOf } from './apply/inventory.ts';
 import { methods } from './methods.ts';
@@ -95,7 +98,7 @@ function lead(
     isDisturbed: () => isDisturbed(nodes.lister.all()),
     earlier: () => readEarlierList(client),
   };
-  const watches = own.isImage ? [] : [fileChanges(own.file)];
+  const watches = [own.isImage ? systemChanges(nodes) : fileChanges(own.file)];
   void runManifests(context, {
     inventory: imageInventory,
     inventories,
@@ -119,6 +122,16 @@ function lead(
           void (warning === null ? warnings.delete(source) : warnings.set(source, warning)),
       }),
   });
+}
+
+/** Notices when a machine names the manifests of its image, as it does soon after its first start. */
+function systemChanges(nodes: Informer): Input {
+  return {
+    listen: (onChange) =>
+      nodes.listen(({ old, next }) => {
+        if (annotationOf(old, systemAnnotation) !== annotationOf(next, systemAnnotation)) onChange();
+      }),
+  };
 }
 
 /** Notices at once when `trivet up` replaces the file of manifests on a running node. */

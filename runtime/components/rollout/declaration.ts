@@ -3,7 +3,6 @@ import type { Declaration } from '../declaration.ts';
 
 export const rollout = {
   name: 'rollout',
-  startsAfterPods: true,
   lease: 'workloads',
   hasMethods: true,
   problems: {
