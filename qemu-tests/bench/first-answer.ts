@@ -10,16 +10,15 @@ import { buildRecipe, trivet } from '../trivet-command.ts';
 
 const help = `npm run bench -- first-answer [options]
 
-  --checkout DIR   afterwards, measure the image of another version of Trivet, from 0.4.0 on
+  --checkout DIR   also measure the image of another version of Trivet, from 0.4.0 on, in turns
+  --rounds N       number of new machines for each image (default: 1)
   --cpus N         CPUs of the machine (default: 2)
   --log            print the machine's log after each start
 `;
 /** By then, the machine has finished its start, and has saved what it needs for the next one. */
 const restMilliseconds = 20_000;
 
-async function measure(checkout: string, cpus: number, withLog: boolean): Promise<void> {
-  const recipe = path.join(import.meta.dirname, 'first-answer.yaml');
-  const image = await buildRecipe(recipe, { checkout, outputDirectory: 'out/first-answer', quiet: true });
+async function measure(checkout: string, image: string, cpus: number, withLog: boolean): Promise<void> {
   const lab = Lab.open({ image: openImage(image) });
   try {
     const { pagePort: port } = (await lab.addGateway(1)).forwards[0]!;
@@ -46,11 +45,17 @@ async function measure(checkout: string, cpus: number, withLog: boolean): Promis
 runCommand('bench first-answer', async () => {
   const { checkout, ...flags } = readWords(process.argv.slice(2), {
     checkout: { type: 'string' },
+    rounds: { type: 'string', default: '1' },
     cpus: { type: 'string', default: '2' },
     log: { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
   });
   if (flags.help) return void process.stdout.write(help);
-  for (const one of checkout === undefined ? ['.'] : ['.', checkout])
-    await measure(path.resolve(one), readNumber('cpus', flags.cpus, 1, 16), flags.log);
+  const [cpus, rounds] = [readNumber('cpus', flags.cpus, 1, 16), readNumber('rounds', flags.rounds, 1, 99)];
+  const recipe = path.join(import.meta.dirname, 'first-answer.yaml');
+  const images = new Map<string, string>();
+  for (const one of ['.', checkout ?? []].flat().map((name) => path.resolve(name)))
+    images.set(one, await buildRecipe(recipe, { checkout: one, outputDirectory: 'out/first-answer', quiet: true }));
+  for (let round = 0; round < rounds; round += 1)
+    for (const [one, image] of images) await measure(one, image, cpus, flags.log);
 });
