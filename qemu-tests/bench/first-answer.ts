@@ -55,7 +55,10 @@ runCommand('bench first-answer', async () => {
   const recipe = path.join(import.meta.dirname, 'first-answer.yaml');
   const images = new Map<string, string>();
   for (const one of ['.', checkout ?? []].flat().map((name) => path.resolve(name)))
-    images.set(one, await buildRecipe(recipe, { checkout: one, outputDirectory: 'out/first-answer', quiet: true }));
+    images.set(
+      one,
+      await buildRecipe(recipe, { checkout: one, outputDirectory: 'out/first-answer', quiet: true }),
+    );
   for (let round = 0; round < rounds; round += 1)
     for (const [one, image] of images) await measure(one, image, cpus, flags.log);
 });
