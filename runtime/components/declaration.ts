@@ -121,7 +121,7 @@ export interface AddonPort {
   readonly purpose: string;
   /**
    * Whether visitors use the port through a Service. The load balancer keeps the other ports free of
-   * Services, and closes them with `managementPorts=closed`.
+   * Services, and closes them at its virtual IPs.
    */
   readonly isForVisitors?: boolean;
   /**

@@ -19,10 +19,10 @@ export const loadBalancer = {
       validate: (entries: readonly string[]) => validatePool(entries, 6),
     },
     managementPorts: {
-      default: 'open',
+      default: 'closed',
       choices: ['open', 'closed'],
       meaning:
-        'With `closed`, the API, the peer port, metrics, dashboard, registry and SSH do not answer at these addresses.',
+        'Whether the API, the peer port, metrics, dashboard, registry and SSH also answer at these addresses, and not only at those of the nodes.',
     },
     withoutClass: {
       default: 'auto',

@@ -102,17 +102,12 @@ function closePorts({ config, reservedPorts, clock, log, signal }: ComponentCont
   return {
     /** False while ports are open that must be closed. The node must then take no address. */
     isReady: () => wanted() === noVisitorRules || isWritten,
-    warnings: () => {
-      const { managementPorts, ...settings } = addonSettings(config(), 'load-balancer');
-      if (managementPorts === 'open') return [];
-      if (poolEntries(settings).length === 0)
-        return [
-          'managementPorts=closed has no effect at the nodes’ own addresses: also set addresses=FIRST-LAST.',
-        ];
-      return failure()
-        ? [`managementPorts=closed is not in force on this node (${failure()}): see trivet logs system.`]
-        : [];
-    },
+    warnings: () =>
+      failure() && wanted() !== noVisitorRules
+        ? [
+            `The management ports are not closed at the virtual IPs on this node (${failure()}): see trivet logs system.`,
+          ]
+        : [],
     remove: () => ask({ operation: 'nft', input: noVisitorRules }).catch(() => null),
   };
 }

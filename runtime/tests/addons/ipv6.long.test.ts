@@ -66,9 +66,7 @@ for (const ipFamily of ['dual', 'ipv6'] as const)
     await trivet('config set cluster.preferDualStack true');
     await onLink(`/usr/bin/ip address add ${occupied}/128 dev switch nodad`);
     const ipv4 = ipFamily === 'dual' ? ' --set addresses=192.168.77.200/30' : '';
-    await trivet(
-      `enable load-balancer --set ipv6Addresses=${occupied}/126 --set managementPorts=closed${ipv4}`,
-    );
+    await trivet(`enable load-balancer --set ipv6Addresses=${occupied}/126${ipv4}`);
     await shows(onLink, wget(`[${web}]:8080`));
     t.equal(
       await read('web', '..ip'),

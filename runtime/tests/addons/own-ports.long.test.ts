@@ -52,19 +52,18 @@ t.test('the machines keep their ports and names', withNodes, async (t) => {
 
   await trivet(`enable load-balancer --set addresses=${floating}-192.168.77.201`);
   await holderOf(floating);
-  await until('the API answers at the visitors’ address', () => isOpen(floating, 6443));
-  await trivet('enable load-balancer --set managementPorts=closed');
-  await until('the API is closed there', async () => !(await isOpen(floating, 6443)));
-  for (const port of [7443, 8443, 10_250]) {
+  await until('the ingress answers at the visitors’ address', () => isOpen(floating, 443));
+  for (const port of [6443, 7443, 8443, 10_250]) {
     t.notOk(await isOpen(floating, port), `${port} is closed for visitors`);
     t.ok(await isOpen(first.address, port), `${port} is open at the node`);
   }
-  t.ok(await isOpen(floating, 443));
   await create('Service', 'web', {
     type: 'LoadBalancer',
     selector: { app: 'web' },
     ports: [{ port: 8443, targetPort: 80 }],
   });
   await until('a Service can use a closed port', () => isOpen('192.168.77.201', 8443));
+  await trivet('enable load-balancer --set managementPorts=open');
+  await until('the API answers at the visitors’ address', () => isOpen(floating, 6443));
   for (const name of addons.toReversed()) await trivet(`disable ${name}`);
 });
