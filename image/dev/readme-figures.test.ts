@@ -18,24 +18,15 @@ const sources: Readonly<Record<string, readonly [section: string, row: string]>>
     'no successful write after a leader was killed, median of 20',
   ],
   'writes to the datastore a second, 16 at a time': [datastore, 'put, 16 in flight'],
-  '`trivet up` until a first pod runs': ['Starting', 'one new local node runs a pod'],
+  "creates a second, 32 at a time, beside MicroK8s' k8s-dqlite on three nodes": [
+    api,
+    'creates a second at the leader, 32 in flight',
+  ],
+  "the same beside K3s' kine with SQLite on one node": [api, 'creates a second, 32 in flight'],
   'three emulated machines, from power-on to highly available': [
     'Starting',
     'three new emulated machines are highly available',
   ],
-  "MicroK8s' k8s-dqlite, three nodes: creates a second, 32 at a time": [
-    api,
-    'creates a second at the leader, 32 in flight',
-  ],
-  'k8s-dqlite: no creates after the leader is killed': [
-    api,
-    "no create succeeds after the leader's processes are killed, one try",
-  ],
-  'k8s-dqlite: memory of an idle node': [api, 'a node at rest: resident MB'],
-  "k8s-dqlite: an idle node's share of a core": [api, 'a node at rest: % of a core'],
-  "K3s' kine with SQLite, one node: creates a second, 32 at a time": [api, 'creates a second, 32 in flight'],
-  'kine: a change reaches 50 watchers, p99': [api, 'a change reaches 50 watchers, p99'],
-  'etcd: the same in another run, where Trivet is slower': [api, 'the last of 50 watchers has a change, p99'],
 };
 
 /** The rows of a section's tables without their heads, and without empty cells. */
