@@ -79,8 +79,8 @@ t.test('floating addresses', withNodes, async (t) => {
   const reach = `for host in ${api} ${web} ${ingress}; do for port in 6443 7443; do nc -w 1 $host $port </dev/null && echo $port; done; done; true`;
   t.equal(
     await kubectl(['exec', 'web', '--', 'sh', '-c', reach]),
-    '6443\n6443\n6443',
-    'the peer port stays blocked',
+    '6443',
+    'the API answers only at its own address, and the peer port at none',
   );
 
   const resolve = await startAvahi(t, network.host);
