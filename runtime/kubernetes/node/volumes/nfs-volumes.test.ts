@@ -27,20 +27,34 @@ t.test('provideNfs finds a version, and explains failures', async (t) => {
   const paths = podPathsOf({ pods: '/p', logs: '/l', kubelet: '/k' }, { metadata: { uid: 'u' } });
   const find = async ({ name }: { name: string }) =>
     name === 'nas' ? { spec: { clusterIPs: ['127.0.0.1'] } } : null;
-  const mount = async (server: string, ...errors: readonly string[]) => {
+  const mountWith = async (
+    { option = '', ...fields }: { server: string; option?: string; readOnly?: boolean },
+    errors: readonly string[],
+  ) => {
     const tried: string[] = [];
     const ask: AskHelper = async (request) => {
       const code = request.operation === 'mountNfs' && errors[tried.push(request.options) - 1];
       if (code) throw new HelperError(code, code);
       return {};
     };
-    const volume = { name: 'v', server, path: '/a', mountOptions: [`port=${port},mountport=${port}`] };
+    const volume = {
+      name: 'v',
+      ...fields,
+      path: '/a',
+      mountOptions: [`port=${port},mountport=${port}`, option],
+    };
     await provideNfs({ paths, ask, api: { find } as unknown as ApiClient }, volume);
     return tried.at(-1);
   };
+  const mount = (server: string, ...errors: readonly string[]) => mountWith({ server }, errors);
   const old = 'EPROTONOSUPPORT';
   t.match(await mount('nas.d.svc.cluster.local'), /^vers=4.2,.*addr=127.0.0.1$/);
-  t.match(await mount('127.0.0.1', old, old, 'ENOENT'), /^vers=3,/);
+  const server = '127.0.0.1';
+  await t.rejects(mount(server, old, old, old), /Enable version 4.*"nolock"/, 'locks never fail silently');
+  await t.rejects(mount(server, old, old, 'ENOENT'), /does not export this path.*"nolock"/);
+  await t.rejects(mountWith({ server, option: 'nfsvers=3' }, []), /"nolock"/);
+  for (const choice of [{ option: 'nolock' }, { option: 'ro' }, { readOnly: true }])
+    t.match(await mountWith({ server, ...choice }, [old, old, 'ENOENT']), /^vers=3,/);
   await t.rejects(mount('127.0.0.1', old, 'EACCES', 'EACCES', old), /refuses this node/);
   await t.rejects(mount('127.0.0.1', 'ECONNRESET'), /has not answered/);
   await t.rejects(mount('typo.d.svc'), /cannot resolve/);

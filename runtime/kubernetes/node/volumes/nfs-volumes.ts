@@ -36,24 +36,23 @@ const advice: Readonly<Record<string, string>> = {
   EPROTONOSUPPORT: 'the server or this kernel lacks this version of NFS: change nfsvers in mountOptions',
   ECONNRESET: 'the server has not answered within 30 s',
 };
+const lockAdvice =
+  'NFS version 3 is not used for writing, because its locks do not hold between nodes. Enable version 4 on the server, make the volume read-only, or use a PersistentVolume with the mount option "nolock"';
 
 /** @throws ApiError, ConfigError, HelperError */
 export async function provideNfs(context: NfsContext, volume: NfsVolume): Promise<ProvidedVolume> {
   const { paths, ask } = context;
   const options = readNfsOptions(volume.mountOptions ?? []);
+  const isReadOnly = volume.readOnly === true || options.others.includes('ro');
   const target = path.join(paths.published, 'volumes/kubernetes.io~nfs', volume.name);
   // The kubelet's directory may be a link, so compare only the end of the path.
   const end = target.slice(path.dirname(paths.published).length);
   if (!readFileSync('/proc/self/mountinfo', 'latin1').includes(`${end} `)) {
     await publishPod(paths, ask);
     await ask({ operation: 'makeDirectory', path: target, mode: 0o750 });
-    await mount(context, volume, options, target);
+    await mount(context, { ...volume, readOnly: isReadOnly }, options, target);
   }
-  return {
-    kind: 'remote',
-    path: target,
-    isReadOnly: volume.readOnly === true || options.others.includes('ro'),
-  };
+  return { kind: 'remote', path: target, isReadOnly };
 }
 
 async function mount(
@@ -72,7 +71,14 @@ async function mount(
   const reached = await reach(addresses, options);
   if (reached === null) throw failed(`the server does not answer at port ${options.port ?? ports.nfs}`);
   const errors: HelperError[] = [];
+  const reasons = () =>
+    errors
+      .filter(({ code }) => code !== 'EPROTONOSUPPORT')
+      .map(({ code, message }) => advice[code] ?? message);
   for (const version of reached.versions) {
+    // Like mount.nfs on a machine without rpc.statd, because writers on two nodes would both get a lock.
+    if (version === '3' && !volume.readOnly && !options.others.includes('nolock'))
+      throw failed([...reasons().slice(0, 1), lockAdvice].join('. '));
     const request = { source, target, options: kernelOptions(options, version, reached.address) };
     try {
       await turns.take(() => context.ask({ operation: 'mountNfs', ...request }));
@@ -84,9 +90,7 @@ async function mount(
       if (!['EPROTONOSUPPORT', 'EINVAL', 'ENOENT', 'EPERM', 'EACCES'].includes(error.code)) break;
     }
   }
-  const { code, message } =
-    errors.find((one) => one.code !== 'EPROTONOSUPPORT') ?? (errors[0] as HelperError);
-  throw failed(advice[code] ?? message);
+  throw failed(reasons()[0] ?? advice.EPROTONOSUPPORT!);
 }
 
 /** The node's resolver does not know the names of Services. */
