@@ -81,7 +81,6 @@ export async function openRenderer(
     site: readonly Manifest[],
     more?: string,
   ) => {
-    if (!helm.canLookUp) return { objects: read(await run(sample, more, form)), lookups: [] };
     const kinds = kindsWith(known.map(({ object }) => object));
     // Helm 4 refuses objects of kinds that the server lacks.
     const used = (await install(0)).flatMap(({ object }) =>

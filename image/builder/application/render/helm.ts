@@ -9,13 +9,11 @@ export interface Helm {
   readonly version: string;
   /** For temporary files. */
   readonly directory: string;
-  /** Whether `helm template` can ask a server, which came with 3.13. */
-  readonly canLookUp: boolean;
   readonly run: (words: readonly string[], variables?: NodeJS.ProcessEnv) => Promise<string>;
 }
 
 const advice =
-  'charts need Helm 3 or 4, which Debian does not have: install it as https://helm.sh/docs/intro/install/ says, and put "helm" on the PATH.';
+  'charts need Helm 3.13 or later, which Debian does not have: install it as https://helm.sh/docs/intro/install/ says, and put "helm" on the PATH.';
 
 export async function openHelm(directory: string, environment: NodeJS.ProcessEnv): Promise<Helm> {
   const kubeconfig = path.join(directory, 'kubeconfig');
@@ -41,7 +39,8 @@ export async function openHelm(directory: string, environment: NodeJS.ProcessEnv
       error.code === 'missing-tool' ? advice : `${advice} ${error.message}`,
     );
   });
-  const version = /^v[34]\.\d[\w.-]*/.exec(said)?.[0];
+  // Before 3.13, `helm template` cannot ask a server, so a chart's `lookup` of a password would go unnoticed.
+  const version = /^v(3\.(1[3-9]|[2-9]\d)|4\.\d)[\w.-]*/.exec(said)?.[0];
   if (version === undefined) throw new BuildError('missing-tool', `${advice} This one is ${said.trim()}.`);
-  return { version, directory, run, canLookUp: !/^v3\.(\d|1[0-2])\./.test(version) };
+  return { version, directory, run };
 }

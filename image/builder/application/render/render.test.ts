@@ -1,3 +1,4 @@
+import { mkdirSync, writeFileSync } from 'node:fs';
 import t from 'tap';
 import { openCache } from '../../../base/cache/cache.ts';
 import { objectsOf, openProject } from '../testing/open-project.ts';
@@ -38,7 +39,10 @@ await t.test('wrong entries of charts, and a missing Helm, are explained', async
       resolve(`charts: [{ name: a, ${fields} }]`, { offline: true, environment: { PATH: at('bin') } }),
       message,
     );
-  await refuses('chart: a', /line 4: charts\[0\]: charts need Helm 3 or 4/);
+  await refuses('chart: a', /line 4: charts\[0\]: charts need Helm 3.13 or later/);
+  mkdirSync(at('bin'));
+  writeFileSync(at('bin/helm'), '#!/bin/sh\necho v3.12.3+g3a31588', { mode: 0o755 });
+  await refuses('chart: a', /charts need Helm 3.13 or later.*This one is v3.12.3/);
   await refuses('chart: "oci://a.test/a"', /needs "version"/);
   await refuses('chart: "oci://a.test/a:1", version: 1.0.0', /without a tag/);
   await refuses('chart: a, version: ^1.0.0', /one exact version/);
