@@ -41,8 +41,9 @@ t.test('a backup file with volumes', { ...withNodes, timeout: 1_200_000 }, async
 
   await step('a failing command makes the backup incomplete', async (t) => {
     await kubectl(['annotate', '--overwrite', 'pod/db-0', 'trivet/backup-before=exit 7']);
-    t.match(await trivet('backup partial'), /INCOMPLETE.*a-db-0 is missing.*exit code 7/s);
-    await t.rejects(trivet('backup good --force --strict'), /good was not written/);
+    await t.rejects(trivet('backup partial'), /partial is incomplete.*a-db-0 is missing.*exit code 7/s);
+    await t.rejects(trivet('backup next --strict'), /next was not written/);
+    await t.rejects(trivet('backup good --force'), /good was not replaced/);
   });
 
   await step('restore replaces the files of one PVC', async (t) => {

@@ -1,4 +1,5 @@
 /** `trivet backup FILE` writes the datastore and the volumes into one file. */
+import { existsSync } from 'node:fs';
 import { type AdminClient, type AgentAddress, isAdminError } from '../../admin/client.ts';
 import { faultsOf, joinManifests, type Manifest, megabytes } from '../../cluster/backup/manifest.ts';
 import type { BackupEvent } from '../../cluster/backup/methods.ts';
@@ -34,15 +35,19 @@ export async function backupCommand(agent: AgentAddress, input: Input): Promise<
                   ? await receiveVolumes(client, files, input)
                   : noVolumes('that needs a quorum');
                 const faults = faultsOf(made);
-                if (faults.length === 0 || !input.flag('strict')) return made;
+                // An existing file may be the only complete backup.
+                const exists = existsSync(file);
+                if (faults.length === 0 || !(exists || input.flag('strict'))) return made;
                 throw new CommandError(
-                  `${file} was not written, because it would be incomplete: ${faults.join('; ')}.`,
+                  `${file} was not ${exists ? 'replaced' : 'written'}, because the new backup would be incomplete: ${faults.join('; ')}.`,
                 );
               },
       };
     }),
   );
   reportFile(input, file, header, manifest, opensWith);
+  const faults = manifest === null ? [] : faultsOf(manifest);
+  if (faults.length > 0) throw new CommandError(`${file} is incomplete: ${faults.join('; ')}.`);
 }
 
 async function receiveVolumes(client: AdminClient, files: RepositoryFiles, input: Input): Promise<Manifest> {

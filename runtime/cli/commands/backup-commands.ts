@@ -25,9 +25,9 @@ export const backupCommands: readonly Command[] = [
     takes: '<file>',
     summary: 'Write one backup to FILE, with the datastore, the volumes and the loaded images',
     details:
-      'FILE is encrypted to the keys of the site’s operators. Pods with volumes are frozen for a moment. Without a quorum, only the datastore is saved.',
+      'FILE is encrypted to the keys of the site’s operators. Pods with volumes are frozen for a moment. Without a quorum, only the datastore is saved. The exit code is 1 if the backup is incomplete.',
     options: [
-      ['--force', 'Replace FILE if it exists'],
+      ['--force', 'Replace FILE if it exists, and if the new backup is complete'],
       withRule(
         ['--encrypt-to <recipient>', 'Encrypt FILE for this key of age (age1…) instead; may be repeated'],
         {
@@ -41,7 +41,7 @@ export const backupCommands: readonly Command[] = [
           excludes: ['--encrypt-to', '--passphrase-file'],
         },
       ),
-      withRule(['--strict', 'Fail, and write nothing, if a volume cannot be saved'], {
+      withRule(['--strict', 'Write no file if a volume cannot be saved'], {
         excludes: ['--without-volumes'],
       }),
       ['--without-volumes', 'Save only the datastore'],

@@ -37,6 +37,10 @@ t.test('a survivor without a quorum starts a new cluster on request, and the oth
     { quorum: false },
     'the output says that the backup was made without a quorum',
   );
+  t.match(partial, { code: 1, err: /is incomplete/ }, 'a script notices that the volumes are missing');
+  const complete = readFileSync(backup);
+  t.match(await trivetAt(a).run(['backup', backup, '--force']), { code: 1, err: /was not replaced/ });
+  t.ok(complete.equals(readFileSync(backup)), 'an incomplete backup replaces no earlier one');
   const plan = await trivetAt(a).run(['recover']);
   t.match(plan, {
     code: 1,
