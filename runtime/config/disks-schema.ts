@@ -1,4 +1,4 @@
-/** The setting `node.disks`, which selects further disks of a machine (docs/volumes.md#additional-disks). */
+/** The setting `node.disks`, which selects further disks of a machine (docs/disks.md). */
 import * as z from 'zod';
 
 export const sizeWithUnit = z

@@ -140,10 +140,10 @@ const sharedCodes = {
     help: 'Such a part crashed in the last ten minutes, and runs again. If this repeats, report it.',
   },
   ServiceAddressTaken: {
-    help: 'A Service names a port of an address that [another one owns](applications.md#one-owner-for-each-address). Change the address or the port.',
+    help: 'A Service names a port of an address that [another one owns](addresses.md#one-owner-for-each-address). Change the address or the port.',
   },
   HostPortTaken: {
-    help: 'A Service of another namespace [owns the host port](applications.md#one-owner-for-each-address) of a pod. Change one of the ports.',
+    help: 'A Service of another namespace [owns the host port](addresses.md#one-owner-for-each-address) of a pod. Change one of the ports.',
   },
   DataOutsideVolumes: {
     severity: 'info',

@@ -101,7 +101,7 @@ function reportSite(input: Input, source: string, facts: object, manifest: Manif
       ...manifestLines(manifest),
       'left out:  the cluster’s settings for enrolment and node.disks, which describe the old machines',
       `The agent starts again and begins a new cluster with the data of ${source}. Blank machines join it, or wait for "trivet nodes approve" if enrolment was closed; see trivet status.`,
-      'The new cluster has a new CA, so trivet and kubectl refuse it at first: see docs/backup.md#after-a-restore-or-recovery.',
+      'The new cluster has a new CA, so trivet and kubectl refuse it at first: see docs/restore.md#after-a-restore-or-recovery.',
       ...(manifest?.volumes.length ? ['Each pod starts when its volumes are restored.'] : []),
     ]);
 }

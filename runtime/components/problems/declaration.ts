@@ -52,7 +52,7 @@ export const problems = {
       severity: 'critical',
       command: 'trivet status',
       staff: 'This machine does not reach the others. Check the power and network cables of all.',
-      help: 'A machine reaches no quorum. Switch the missing voters on, or [recover](backup.md#recovery-without-a-quorum).',
+      help: 'A machine reaches no quorum. Switch the missing voters on, or [recover](restore.md#recovery-without-a-quorum).',
     },
     MachineOffline: {
       kind: 'MachineOffline',

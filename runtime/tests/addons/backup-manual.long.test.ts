@@ -1,6 +1,6 @@
 /**
- * Types the examples of docs/backup.md, with PostgreSQL under load and MinIO, and asks each restored
- * database. It fails if the page has an example that it has not run.
+ * Types the examples of docs/backup.md and docs/restore.md, with PostgreSQL under load and MinIO, and asks
+ * each restored database. It fails if a page has an example that it has not run.
  */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -22,8 +22,11 @@ import { databaseOf, postgresSite } from './testing/postgres-site.ts';
 const timeout = 1_800_000;
 t.setTimeout(timeout);
 
-const text = readFileSync(path.resolve(import.meta.dirname, '../../../docs/backup.md'), 'utf8');
-const blocks = readCode({ path: 'docs/backup.md', text }).filter(({ language }) => language !== null);
+const blocks = ['docs/backup.md', 'docs/restore.md']
+  .flatMap((page) =>
+    readCode({ path: page, text: readFileSync(path.resolve(import.meta.dirname, '../../..', page), 'utf8') }),
+  )
+  .filter(({ language }) => language !== null);
 const { examples = [], scripts = [] } = Object.groupBy(blocks, ({ language }) =>
   language === 'yaml' ? 'examples' : 'scripts',
 );
