@@ -43,11 +43,14 @@ async function openDeadSite(t: Test, epoch: number | null) {
   return { ...desk, server, key, machines: report.machines };
 }
 
-async function switchOn(t: Test, key: SiteKey, newest = '0000000a') {
+async function switchOn(t: Test, key: SiteKey, newest = '0000000a', isComplete = true) {
   const site = await runSite(t, key.text);
   site.answer = async ({ method }) =>
     method === 'restore.list'
-      ? [{ id: newest, madeAt: 'today' }]
+      ? [
+          { id: newest, madeAt: 'today', isComplete },
+          { id: '0000000a', isComplete: true },
+        ]
       : { saved: { backup: { id: newest, madeAt: 'today' }, manifest: { volumes: [] } } };
   const eventually = <Result>(what: string, test: () => Result) =>
     until(what, () => site.tick(30).then(test));
@@ -87,6 +90,16 @@ t.test('a replacement waits for a decision if the old machine has made a newer b
   );
   await site.eventually('the site starts', async () => (await readFirstStart(site.client)) === 'started');
 });
+
+t.test(
+  'a replacement restores the last complete backup, although an incomplete one follows it',
+  async (t) => {
+    const desk = await openDeadSite(t, 0);
+    await desk.trivet('fleet replace oslo --out new');
+    const site = await switchOn(t, desk.keyIn('new/oslo'), '0000000b', false);
+    t.match(await site.eventually('the restore begins', () => site.restores()[0]), '"id":"0000000a"');
+  },
+);
 
 t.test('a blank machine with the old key waits, and learns its own repository from a request', async (t) => {
   const desk = await openDeadSite(t, null);

@@ -12,7 +12,7 @@ const orderSchema = z.object({
   password: z.string(),
   /** The backup's ID. */
   id: z.string(),
-  /** A carried order was made weeks ago perhaps, so it holds only while its backup is the newest. */
+  /** A carried order may be weeks old, so it holds only while its backup is the last complete one. */
   isCarried: z.boolean(),
 });
 export type RestoreOrder = z.infer<typeof orderSchema>;

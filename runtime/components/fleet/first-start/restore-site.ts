@@ -48,7 +48,9 @@ export async function restoreSite(
   const repository = repositoryOf(key, hold, password);
   await withAgent(context, async (agent) => {
     if (isCarried) {
-      const [newest] = await agent.request('restore.list', { repository }, noLimit);
+      const backups = await agent.request('restore.list', { repository }, noLimit);
+      // The report names only complete backups, so the command has promised the last of these.
+      const newest = backups.find((one) => one.isComplete || one.id === id);
       if (newest && newest.id !== id)
         throw new Error(
           `The replacement was prepared for the backup ${id}, but the old machine has since made ${newest.id} of ${newest.madeAt}. Name one in the request, and after a theft the older one.`,
