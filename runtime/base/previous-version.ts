@@ -20,6 +20,9 @@ export function protocolOfReport(report: {
   return report.protocol ?? (report.knowsKubeconfigs ? 1 : 0);
 }
 
+/** The kernel images of 0.5.0 lack this text. That version starts a replacement without a restore. */
+export const laterKernelMark = 'TRIVET_PROTOCOL="';
+
 // The cluster
 
 /** The own key without which 0.5.0 puts the operator's key into kubeconfigs. */

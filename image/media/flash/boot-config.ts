@@ -1,9 +1,10 @@
 /** Writes the user's configuration to the boot partition while the image is written. */
 
 import { readSync, writeSync } from 'node:fs';
-import { open, writeFile } from 'node:fs/promises';
+import { open, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { ByteRange } from '../../../runtime/base/formats/fat/used.ts';
+import { laterKernelMark, previousVersion } from '../../../runtime/base/previous-version.ts';
 import { BuildError } from '../../base/build-error.ts';
 import type { Cache } from '../../base/cache/cache.ts';
 import { temporaryDirectory } from '../../base/cache/temporary.ts';
@@ -17,6 +18,8 @@ export interface BootFile {
   readonly text: string;
   /** Names the file at the start of a message: the file's path on this machine, or "The settings". */
   readonly source: string;
+  /** Whether the machine must restore its site before it starts the application. */
+  readonly awaitsRestore?: boolean;
 }
 
 export interface BootConfig {
@@ -48,12 +51,21 @@ export async function* withBootConfig(
     if (before.length > 0) yield { at, bytes: before };
     if (inside.length > 0) await copy.write(inside, 0, inside.length, Math.max(at, esp.from) - esp.from);
     if (inside.length > 0 && end >= esp.to) {
+      if (config.files.some(({ awaitsRestore }) => awaitsRestore)) await requireRestoring(file);
       for (const one of config.files) putFile(copy.fd, one);
       for await (const { at: within, piece } of piecesOfFile(file))
         yield { at: esp.from + within, bytes: piece };
     }
     if (after.length > 0) yield { at: Math.max(at, esp.to), bytes: after };
   }
+}
+
+async function requireRestoring(bootPartition: string): Promise<void> {
+  if ((await readFile(bootPartition)).includes(laterKernelMark)) return;
+  throw new BuildError(
+    'usage',
+    `The bundle is for a replacement, but Trivet ${previousVersion} or earlier has built this image, which would start without the site’s data. Build the image again with this version of Trivet.`,
+  );
 }
 
 function putFile(descriptor: number, { name, text }: BootFile): void {

@@ -5,7 +5,8 @@
 
 import { existsSync, statSync } from 'node:fs';
 import path from 'node:path';
-import { stringify } from 'yaml';
+import { parse, stringify } from 'yaml';
+import { parseSiteKey } from '../../../runtime/components/fleet/format/site-key.ts';
 import { type MachineSettings, machineFileName } from '../../../runtime/config/machine/machine-schema.ts';
 import { readSettings } from '../../../runtime/config/machine/read-settings.ts';
 import { recipeLineFor } from '../../../runtime/config/machine/uplink-files.ts';
@@ -86,7 +87,8 @@ async function readConfig(file: string | undefined): Promise<CheckedFile | null>
   const warnings = ignored.map(
     (field) => `${field}${field.endsWith('?') ? '' : '.'} A device ignores this field.`,
   );
-  return { file: { name: configName, text, source: file }, warnings };
+  const awaitsRestore = parseSiteKey(String(parse(text)?.cluster?.siteKey))?.awaits !== undefined;
+  return { file: { name: configName, text, source: file, awaitsRestore }, warnings };
 }
 
 function clusterFile(cluster: Readonly<Record<string, string>>, recipe: RecipeBeside | null): CheckedFile {

@@ -2,12 +2,18 @@
  * Tests writing to files, with and without a block map, from compressed, damaged and piped images. Also tests
  * devices that fail.
  */
+import { generateKeyPairSync } from 'node:crypto';
 import { readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import path from 'node:path';
 import { constants, zstdCompressSync } from 'node:zlib';
 import t, { type Test } from 'tap';
+import { makeSiteKey } from '../../../runtime/components/fleet/format/site-key.ts';
+import { protocolLine } from '../../../runtime/machine/updates/require-compatible.ts';
+import { publicKeyOf } from '../../../runtime/machine/updates/source/signed-document.ts';
+import { openCache } from '../../base/cache/cache.ts';
 import { smallDisk } from '../../builder/disk/testing/small-disk.ts';
+import { readBootFiles } from './boot-files.ts';
 import { checkImage } from './check-image.ts';
 import { type FlashOptions, type FlashResult, flashImage } from './flash.ts';
 import { type ImageSource, openImage } from './image-source.ts';
@@ -26,9 +32,9 @@ interface Setting {
 
 const cardBytes = 80 * mebibyte;
 
-async function setting(t: Test): Promise<Setting> {
+async function setting(t: Test, osRelease = ''): Promise<Setting> {
   const directory = t.testdir();
-  const { raw, map } = await smallDisk(directory);
+  const { raw, map } = await smallDisk(directory, osRelease);
   const card = path.join(directory, 'card');
   writeFileSync(card, Buffer.alloc(cardBytes, 0xee));
   return { raw, map, card, image: readFileSync(raw) };
@@ -321,4 +327,29 @@ t.test(
 t.test('openImage explains why a name is not a usable image', async (t) => {
   await t.rejects(openImage('/nonexistent/image.raw'), { message: /there is no such file/ });
   await t.rejects(openImage(t.testdir()), { message: /is not a file/ });
+});
+
+t.test('the bundle of a replacement is written only with an image that restores the site', async (t) => {
+  const flashBundle = async (t: Test, osRelease: string, isReplacement: boolean) => {
+    const { raw, card } = await setting(t, osRelease);
+    const { text: siteKey } = makeSiteKey({
+      name: 'oslo',
+      seed: Buffer.alloc(32).toString('base64'),
+      fleetKey: publicKeyOf(generateKeyPairSync('ed25519').privateKey),
+      bucket: { address: 's3:https://s3.test/shops', region: 'eu-west-1', ca: '' },
+      credential: { id: 'oslo', secret: 'sesame' },
+      labels: {},
+      readers: [],
+      ...(isReplacement && { awaits: { backup: null } }),
+    });
+    const config = path.join(path.dirname(card), 'trivet.yaml');
+    writeFileSync(config, JSON.stringify({ cluster: { name: 'oslo', siteKey } }));
+    const { files } = await readBootFiles({ config, machine: undefined, values: {}, cluster: null }, raw);
+    return await flash(raw, card, { config: { files, cache: openCache() } });
+  };
+  await t.test('an earlier version', (t) =>
+    t.rejects(flashBundle(t, '', true), /without the site’s data.*does not boot/s),
+  );
+  await t.test('this version', (t) => t.resolves(flashBundle(t, protocolLine, true)));
+  await t.test('a new site with an earlier version', (t) => t.resolves(flashBundle(t, '', false)));
 });

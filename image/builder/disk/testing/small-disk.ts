@@ -43,11 +43,14 @@ export function noise(size: number, seed: string): Buffer {
  * Makes a small disk in the same way as a build: with a FAT boot partition, and a root file system that has
  * zeros in the middle and at the end.
  */
-export async function smallDisk(directory: string): Promise<{ raw: string; map: string }> {
+export async function smallDisk(directory: string, osRelease = ''): Promise<{ raw: string; map: string }> {
   const at = (name: string): string => path.join(directory, name);
   sparseFile(at('esp.fat'), 34 * mebibyte, []);
   runForeign('mkfs.fat', '--invariant', '-F', '32', '-s', '1', at('esp.fat'));
-  writeFileSync(at('kernel'), Buffer.concat([noise(50_000, 'kernel'), Buffer.alloc(100_000)]));
+  writeFileSync(
+    at('kernel'),
+    Buffer.concat([Buffer.from(osRelease), noise(50_000, 'kernel'), Buffer.alloc(100_000)]),
+  );
   runForeign('mcopy', '-i', at('esp.fat'), at('kernel'), '::KERNEL.EFI');
   sparseFile(at('root'), 3 * mebibyte, [{ at: mebibyte, bytes: noise(40_000, 'root') }]);
   writeFileSync(at('hashes'), noise(20_480, 'hashes'));

@@ -47,12 +47,13 @@ export function replaceSite({ data, cutsOff, credentials, openCopies, writeDevic
       writeDevices(folder, key, { site, published, machines: old?.machines ?? [] });
     const steps = await writeRotationFiles(credentials.out, [key], { isByHand: true, writeDevices: write });
     const image = old?.system ? `an image of ${old.system} or later` : 'the image that the site has run';
+    const builder = hasData ? ', built with this version of Trivet,' : '';
     return [
       `The old machines of ${site.name} get no more orders, and cannot read later backups in the fleet’s bucket.`,
       describeData(site.name, hasData ? awaits : null, access.bucket.now()),
       ...steps.slice(0, 1),
       'Delete the old credential there now, because it can still erase the site’s backups.',
-      `Write ${image} to each new machine: trivet flash IMAGE DEVICE --config ${credentials.out}/${site.name}/bundles/ID`,
+      `Write ${image}${builder} to each new machine: trivet flash IMAGE DEVICE --config ${credentials.out}/${site.name}/bundles/ID`,
     ];
   };
 }
