@@ -2,6 +2,7 @@ import t from 'tap';
 import { problemOf } from '../../base/problems/problem.ts';
 import { isSet } from '../../kubernetes/api/objects/read-path.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
+import { clock } from '../../kubernetes/controllers/testing/virtual-time.ts';
 import { readProblems, serveRollout } from './requests.ts';
 import { firstState } from './state.ts';
 import { changeStored, readStored, stateRef } from './stored-state.ts';
@@ -35,6 +36,17 @@ t.test(
     );
   },
 );
+
+t.test('without a time server, the windows follow the time of the update source', async (t) => {
+  const { source, started, lead } = await openSite(t, () => true);
+  const [begunAt, hour] = [clock.now(), 3_600_000];
+  const trueTime = () => new Date(Date.UTC(2027, 0, 10) + clock.now() - begunAt);
+  source.served.headers = () => ({ date: trueTime().toUTCString() });
+  source.publish('2');
+  lead(['01:00-03:00']);
+  await until('the first machine has started the new version', () => started.length === 1, 2 * 3_600);
+  t.ok(clock.now() - begunAt >= hour, 'only when the window is open');
+});
 
 t.test('a version that fails is tried on one machine only, until an operator retries it', async (t) => {
   let isRepaired = false;

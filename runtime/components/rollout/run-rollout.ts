@@ -12,6 +12,7 @@ import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
 import type { ChannelIndex } from '../../machine/updates/source/channel-index.ts';
 import type { NamedSite } from '../../machine/updates/source/choose-update.ts';
+import { isClockSet } from '../certificates/clock-is-set.ts';
 import type { Term } from '../component.ts';
 import { requestedPause } from '../downloads/download-error.ts';
 import { imageInventory } from '../manifests/apply/inventory.ts';
@@ -71,6 +72,8 @@ export async function runRollout(context: Term, options: RolloutOptions): Promis
 class Rollout {
   readonly #context: Term & RolloutOptions;
   #index: ChannelIndex | null = null;
+  /** The source's time of day minus the monotonic clock; null if its last answer has told no time. */
+  #sourceEpoch: number | null = null;
   /** The changes that the last read of the source has made to the state. */
   #lastRead: { readonly before: SourcePart; readonly after: SourcePart } | null = null;
   /** The time from one read of the source to the next. */
@@ -165,7 +168,7 @@ class Rollout {
       onlyCopies: findOnlyCopies(volumes.lister.all(), members),
       hasAddresses:
         hasAddresses && members.filter(({ isOnline, isWitness }) => isOnline && !isWitness).length > 1,
-      closedWindow: explainClosed(windows, clock.wallNow()),
+      closedWindow: explainClosed(windows, this.#timeOfDay()),
       hasWindows: windows.windows.length > 0,
       health: null,
       verdicts: verdictsIn(trial),
@@ -175,6 +178,16 @@ class Rollout {
       refusal: this.#refusal,
       rules,
     };
+  }
+
+  /**
+   * After a night without power, a clock can be hours behind, and would open a window at noon. It counts only
+   * if a time server has set it, or if there is no other time, because a site must not stay without updates.
+   */
+  #timeOfDay(): number {
+    const { clock } = this.#context;
+    const own = clock.wallNow();
+    return this.#sourceEpoch === null || isClockSet(own) ? own : this.#sourceEpoch + clock.now();
   }
 
   async #move(plan: RolloutPlan, drain: DrainPlan | null): Promise<void> {
@@ -207,7 +220,8 @@ class Rollout {
     this.#readAtMilliseconds = clock.now();
     try {
       const known = forSource(state, source);
-      const { index, roots } = await this.#context.read(source, known);
+      const { index, roots, serverMilliseconds } = await this.#context.read(source, known);
+      this.#sourceEpoch = serverMilliseconds && serverMilliseconds - clock.now();
       this.#index = index;
       this.#waitMilliseconds = readMilliseconds;
       this.#problem = null;

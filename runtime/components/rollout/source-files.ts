@@ -5,15 +5,25 @@ import { FleetError, TemporaryError } from '../../machine/updates/source/fleet-e
 import { maxDocumentBytes } from '../../machine/updates/source/signed-document.ts';
 import { type Answer, type RequestOptions, readBody, refuse, request } from '../downloads/client.ts';
 import { type DownloadError, showUrl } from '../downloads/download-error.ts';
+import { isClockSet } from '../windows.ts';
 
 export const missingCodes = [404, 410];
+
+/** An answer that has been in a cache for longer does not tell the time. */
+const maxAgeSeconds = 300;
+
+interface Document {
+  readonly text: string;
+  /** The server's time of day; null if the answer has no credible one. */
+  readonly serverMilliseconds: number | null;
+}
 
 /** Returns null if the server answers with one of the codes in `missing`. */
 export async function readDocument(
   base: string,
   name: string,
   missing: readonly number[],
-): Promise<string | null> {
+): Promise<Document | null> {
   const answer = await get(base, name, { 'cache-control': 'no-cache', 'accept-encoding': 'gzip' });
   if (missing.includes(answer.status)) {
     answer.response.destroy();
@@ -24,9 +34,12 @@ export async function readDocument(
   const shown = showUrl(answer.asked);
   if (bytes === null)
     throw new FleetError(`${shown} is longer than 4 MiB, so it is not from an update source.`);
-  if (!/gzip/i.test(answer.response.headers['content-encoding'] ?? '')) return bytes.toString('utf8');
+  const { date = '', age = 0, 'content-encoding': encoding = '' } = answer.response.headers;
+  const time = Date.parse(date);
+  const serverMilliseconds = isClockSet(time) && Number(age) <= maxAgeSeconds ? time : null;
   try {
-    return gunzipSync(bytes, { maxOutputLength: maxDocumentBytes }).toString('utf8');
+    const plain = /gzip/i.test(encoding) ? gunzipSync(bytes, { maxOutputLength: maxDocumentBytes }) : bytes;
+    return { text: plain.toString('utf8'), serverMilliseconds };
   } catch {
     throw new FleetError(`${shown} is damaged, or longer than 4 MiB when unpacked: upload it again.`);
   }

@@ -126,3 +126,19 @@ t.test('readSource passes on the pause that a busy server asks for, up to an hou
     t.equal(await read(url).catch(requestedPause), seconds * 1_000, header);
   }
 });
+
+t.test('readSource returns the time of the server, unless it is unset or from a cache', async (t) => {
+  const date = 'Sun, 10 Jan 2027 12:00:00 GMT';
+  const cases = [
+    [{ date }, Date.parse(date)],
+    [{ date, age: '7200' }, null],
+    [{ date: 'Thu, 01 Jan 1970 00:10:00 GMT' }, null],
+    [{ date: 'noon' }, null],
+  ] as const;
+  for (const [headers, expected] of cases) {
+    const url = await serve(t, (request, response) => {
+      response.writeHead(request.url?.endsWith('stable.json') ? 200 : 404, headers).end(indexOf(1));
+    });
+    t.equal((await read(url)).serverMilliseconds, expected);
+  }
+});

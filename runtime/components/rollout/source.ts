@@ -22,6 +22,8 @@ export interface ReadSource {
   readonly index: ChannelIndex;
   /** The root documents that lead from the oldest image in the cluster to the newest keys. */
   readonly roots: readonly SignedDocument[];
+  /** The server's time of day when it sent the index; null if it has told none. */
+  readonly serverMilliseconds: number | null;
 }
 
 export interface SourceOptions {
@@ -53,15 +55,15 @@ export async function readSource(options: SourceOptions): Promise<ReadSource> {
   // After the index keys were replaced, accept any index number, because someone who stole the old key may
   // have published a very high number.
   const hasNewKeys = String(root.index.keys) !== String(known.root.index.keys);
-  return { roots, index: await readNewestIndex(url, channel, root, hasNewKeys ? 0 : indexNumber) };
+  return { roots, ...(await readNewestIndex(url, channel, root, hasNewKeys ? 0 : indexNumber)) };
 }
 
 /** Returns null if the source has no such document. */
 async function readRoot(url: string, name: string): Promise<SignedDocument | null> {
   try {
     // A storage bucket that forbids listing answers 403 for a file that does not exist.
-    const text = await readDocument(url, name, [403, ...missingCodes]);
-    return text === null ? null : parseSignedDocument(text, name);
+    const found = await readDocument(url, name, [403, ...missingCodes]);
+    return found && parseSignedDocument(found.text, name);
   } catch (cause) {
     if (!(cause instanceof FleetError) || cause instanceof TemporaryError) throw cause;
     const advice = 'For a file that does not exist, the server must answer 403, 404 or 410.';
@@ -74,15 +76,15 @@ async function readNewestIndex(
   channel: string,
   root: RootContent,
   lowest: number,
-): Promise<ChannelIndex> {
+): Promise<Omit<ReadSource, 'roots'>> {
   const name = indexPath(channel);
-  const text = await readDocument(url, name, missingCodes);
-  if (text === null)
+  const found = await readDocument(url, name, missingCodes);
+  if (found === null)
     throw new FleetError(
       `${showUrl(addressOf(url, name))} does not exist: publish the channel (trivet publish), or correct update.source and update.channel in the recipe.`,
     );
-  const index = readIndex(root, parseSignedDocument(text, name), channel);
-  if (index.number >= lowest) return index;
+  const index = readIndex(root, parseSignedDocument(found.text, name), channel);
+  if (index.number >= lowest) return { index, serverMilliseconds: found.serverMilliseconds };
   throw new FleetError(
     `${name} has the number ${index.number}, but this cluster has seen number ${lowest}: the server has an old copy. Upload the newest files.`,
   );

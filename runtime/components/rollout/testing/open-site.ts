@@ -52,15 +52,17 @@ async function openSource(t: Test, protocolOf: MachineOptions['protocolOf']) {
     };
     index = JSON.stringify(signDocument(content, [keys.index]));
   };
+  /** The headers of each answer. */
+  const served = { headers: (): Record<string, string> => ({}) };
   const server = createServer((request, response) => {
     const isIndex = request.url === '/updates/stable.json';
     if (isIndex) reads += 1;
-    response.writeHead(isIndex ? 200 : 404).end(isIndex ? index : '');
+    response.writeHead(isIndex ? 200 : 404, served.headers()).end(isIndex ? index : '');
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   t.teardown(() => server.close());
   const { port } = server.address() as AddressInfo;
-  return { publish, setPaused, countReads: () => reads, url: `http://127.0.0.1:${port}/updates/` };
+  return { publish, setPaused, served, countReads: () => reads, url: `http://127.0.0.1:${port}/updates/` };
 }
 
 /** Opens a cluster of three simulated machines that is led by `n1`. */
@@ -86,7 +88,7 @@ export async function openSite(
     for (const machine of machines) machine.stop();
   });
   /** Starts the rollout, as if a new node had taken it over.  */
-  const lead = () => {
+  const lead = (windows: readonly string[] = []) => {
     const term = openTerm();
     void runRollout(term, {
       health: async () => ({ health: problems }),
@@ -100,7 +102,7 @@ export async function openSite(
       }),
       settings: () => ({
         automatic: true,
-        windows: [],
+        windows,
         timeZone: 'UTC',
         rules: { drainMilliseconds: 900_000, isStrict: false, settleMilliseconds: 600_000 },
       }),
