@@ -37,7 +37,8 @@ export function joinNotices(components: readonly Component[]): Notices {
     const title = `${component.name} ${component.version} (${component.license}; ${component.source})`;
     text += `${text === '' ? '' : '\n\n'}${title}\n${'='.repeat(title.length)}\n\n`;
     const start = text.length;
-    text += `${license.trimEnd()}\n`;
+    // The filter for terminals would escape the page breaks of the LGPL.
+    text += `${license.replace(/\r\n|\f/g, '\n').trimEnd()}\n`;
     notices.push({ ...component, start, end: text.length });
   }
   return { components: notices, text };
