@@ -11,7 +11,6 @@ const components = 'runtime/components';
 const permitted: readonly string[] = [
   // The API server validates what the others read. Its admission plugins also see custom resources.
   `${kubernetes}/apiserver/`,
-  `${kubernetes}/network/admit-hosts.ts`,
   // Admission plugins call it with pods that are not validated yet.
   `${kubernetes}/api/named-devices.ts`,
   // The API server passes on the answers of aggregated servers without validating them.

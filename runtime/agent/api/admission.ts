@@ -5,6 +5,7 @@
 
 import { dateNow, sleep } from '../../base/host/time.ts';
 import { type ApiObject, decodeFromStore } from '../../kubernetes/api/objects/object-bytes.ts';
+import { admitHosts } from '../../kubernetes/apiserver/admission/admit-hosts.ts';
 import { limitedRoles } from '../../kubernetes/apiserver/admission/limited-roles.ts';
 import type { AdmissionOptions } from '../../kubernetes/apiserver/admission/open-admission.ts';
 import { openAdmission } from '../../kubernetes/apiserver/admission/open-admission.ts';
@@ -22,7 +23,6 @@ import {
 import { shapeOf } from '../../kubernetes/apiserver/managed-fields/shape.ts';
 import type { Resource } from '../../kubernetes/apiserver/resources/resource.ts';
 import { withAnnotations } from '../../kubernetes/controllers/volumes/local-state.ts';
-import { admitHosts } from '../../kubernetes/network/admit-hosts.ts';
 import { admitAddresses } from '../../kubernetes/network/services/admit-addresses.ts';
 import { readStored } from '../core/stored-reads.ts';
 import { resolveServices } from './service-addresses.ts';

@@ -1,7 +1,7 @@
 /**
  * Keeps people with a limited role from taking over a machine. They are held to the Pod Security level
- * `baseline` and get no `externalIPs`, unless the owner has decided otherwise. The limits follow the caller
- * instead of the namespace, so that the owner's own workloads keep their privileges beside theirs.
+ * `baseline`, and get no `externalIPs` and no certificates, unless the owner has decided otherwise. The limits
+ * follow the caller instead of the namespace, so that the owner's own workloads keep their privileges.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
@@ -15,6 +15,7 @@ import {
   sharedAnnotation,
 } from '../authorization/limited-callers.ts';
 import type { RbacReader } from '../authorization/rbac-index.ts';
+import { objectToHosts } from './admit-hosts.ts';
 import { type Asked, isOf, type Plugin, refuse } from './plugin.ts';
 import { isSignificantChange } from './pod-security/changes.ts';
 import type { CheckedPod } from './pod-security/checks.ts';
@@ -81,6 +82,8 @@ async function findObjection(options: LimitedRolesOptions, asked: Asked): Promis
   const { reads, podSecurity, deniesExternalIPs } = options;
   const { object, old, namespace, resource } = asked;
   if (asked.operation === 'DELETE') return null;
+  const ofHosts = await objectToHosts(reads, asked);
+  if (ofHosts !== null) return ofHosts;
   if (resource.group === '' && resource.resource === 'namespaces')
     return object && lowersProtection(options, object, old)
       ? 'may not lower the Pod Security of a namespace: ask an administrator'

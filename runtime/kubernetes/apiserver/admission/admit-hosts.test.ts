@@ -1,8 +1,8 @@
 import t from 'tap';
-import type { ApiObject } from '../api/objects/object-bytes.ts';
-import type { Asked } from '../apiserver/admission/plugin.ts';
-import { ask, readsOf, refusal } from '../apiserver/admission/testing/ask.ts';
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { admitHosts } from './admit-hosts.ts';
+import type { Asked } from './plugin.ts';
+import { ask, readsOf, refusal } from './testing/ask.ts';
 
 const assigning = (hosts: string) => ({ metadata: { annotations: { 'trivet/assigned-hosts': hosts } } });
 const { validate } = admitHosts(
