@@ -7,7 +7,7 @@ import { readRecipe } from './recipe/parse.ts';
 import { addUpdateRoot } from './signing/build-keys.ts';
 import { developmentKeys } from './signing/development-keys.ts';
 import { signerOf } from './signing/signer.ts';
-import { describeBuild, type PublishOptions, writeSources } from './write-output.ts';
+import { describeBuild, makeOutputDirectory, type PublishOptions, writeSources } from './write-output.ts';
 
 const outputDirectory = t.testdir({
   'r.yaml':
@@ -38,3 +38,9 @@ t.test(
     t.equal(statSync(path.join(outputDirectory, 'old.recipe.yaml')).mode & 0o777, 0o600);
   },
 );
+
+t.test('only its owner can enter a new directory for the output', async (t) => {
+  const directory = path.join(outputDirectory, 'out', 'shop');
+  await makeOutputDirectory(directory);
+  t.equal(statSync(directory).mode & 0o777, 0o700);
+});

@@ -63,7 +63,7 @@ type Digests = BuildReport['sha256'];
 export async function publishImage(options: PublishOptions): Promise<BuildReport> {
   const { plan, parts, formats, signer, outputDirectory: out } = options;
   await requireNoKeysInRoot(options, parts.tree);
-  await mkdir(out, { recursive: true });
+  await makeOutputDirectory(out);
   const stale = [...extraFormats, 'iso' as const].map((format) => `${plan.fileName}.${extensionOf(format)}`);
   for (const name of ['build.json', sumsName, `${sumsName}.sig`, ...stale])
     await rm(path.join(out, name), { force: true });
@@ -88,6 +88,11 @@ export async function publishImage(options: PublishOptions): Promise<BuildReport
   const report = await reportOf(options, files, sha256);
   await writeFile(path.join(out, 'build.json'), `${JSON.stringify(report, null, 2)}\n`);
   return report;
+}
+
+/** A new directory is private, because system images and packages have the cluster's secret. */
+export async function makeOutputDirectory(directory: string): Promise<void> {
+  await mkdir(directory, { recursive: true, mode: 0o700 });
 }
 
 /** The last check, on all files that a machine gets. They may have only the secrets that it needs. */

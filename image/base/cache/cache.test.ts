@@ -1,4 +1,5 @@
 import {
+  chmodSync,
   existsSync,
   mkdirSync,
   readdirSync,
@@ -33,6 +34,14 @@ t.test('cached makes a result only once', async (t) => {
   t.equal(first, second);
   t.equal(readFileSync(path.join(second, 'result'), 'utf8'), '1');
   t.not(await cached(cache, 'stage', cacheKey('b'), make), first);
+});
+
+t.test('cached closes the cache to other users, also an existing one', async (t) => {
+  const cache = openCache({ XDG_CACHE_HOME: t.testdir({ trivet: {} }) });
+  chmodSync(cache.directory, 0o755);
+  await cached(cache, 'images', cacheKey('a'), async () => {
+    t.equal(statSync(cache.directory).mode & 0o777, 0o700);
+  });
 });
 
 t.test('dropOwnResults keeps what is recent, of another stage, or used by another process', async (t) => {

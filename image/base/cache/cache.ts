@@ -3,7 +3,7 @@
  * it is filled under a temporary name and renamed at the end.
  */
 import { createHash } from 'node:crypto';
-import { mkdir, rename, rm } from 'node:fs/promises';
+import { chmod, mkdir, rename, rm } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { lastUse, leastRecentlyUsed, markUsed } from './last-use.ts';
@@ -49,6 +49,10 @@ export async function cached(
   const stageDirectory = path.join(cache.directory, stage);
   const finished = path.join(stageDirectory, key);
   await mkdir(stageDirectory, { recursive: true });
+  // Container images and rendered charts can have passwords. A cache of another owner is that user's choice.
+  await chmod(cache.directory, 0o700).catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== 'EPERM') throw error;
+  });
   {
     await using _turn = await takeTurnFor(finished);
     const usedAt = await lastUse(finished);

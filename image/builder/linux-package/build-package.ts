@@ -3,7 +3,7 @@
  * system. The package is the executable, followed by the update.
  */
 import { createReadStream, createWriteStream } from 'node:fs';
-import { appendFile, mkdir, rm, stat, writeFile } from 'node:fs/promises';
+import { appendFile, rm, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { encodeTrailer } from '../../../runtime/machine/updates/package-file.ts';
@@ -23,7 +23,13 @@ import { readPackageFacts } from '../sbom/package-facts.ts';
 import { billNames } from '../sbom/write.ts';
 import { describeRoot, fileSlotSources } from '../updates/file-slot.ts';
 import { writeUpdateWithCopies } from '../updates/write-copies.ts';
-import { describeBuild, requireNoKeysInRoot, writeBillsOf, writeSources } from '../write-output.ts';
+import {
+  describeBuild,
+  makeOutputDirectory,
+  requireNoKeysInRoot,
+  writeBillsOf,
+  writeSources,
+} from '../write-output.ts';
 import { writeRootArchive } from './root-archive.ts';
 import { writeDeb, writeRpm } from './wrappers.ts';
 
@@ -67,7 +73,7 @@ export async function buildPackage(
   await requireNoKeysInRoot(options, tree);
 
   // The report and the digests must exist only for a complete build.
-  await mkdir(outputDirectory, { recursive: true });
+  await makeOutputDirectory(outputDirectory);
   for (const name of ['build.json', sumsName, `${sumsName}.sig`]) await rm(at(name), { force: true });
   const { name, version, architecture, target } = plan;
   const manifest = { name, version, architecture: architecture.name, target: target.name, rootHash };
