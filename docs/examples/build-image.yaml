@@ -24,7 +24,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
       - name: Install Trivet
         run: npm install --global ./vendor/trivet-*.tgz
       # Other folders of the cache can contain parts of the image, and so secrets.
