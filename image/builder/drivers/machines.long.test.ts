@@ -5,9 +5,14 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import t from 'tap';
-import type { ImagePlan } from '../plan/plan.ts';
+import { openCache } from '../../base/cache/cache.ts';
+import type { BuildContext } from '../context.ts';
+import { provideInputs } from '../packages/inputs.ts';
+import { type ImagePlan, planImage } from '../plan/plan.ts';
+import { readRecipe } from '../recipe/parse.ts';
 import { selectModuleNames } from '../root/module-list.ts';
 import { driversOfPlan, type ImageDrivers, type Verdict } from './check/check-device.ts';
+import { provideDrivers } from './root-drivers.ts';
 import { checkMachine, type Profile, profiles, withTables } from './testing/machines.ts';
 
 t.setTimeout(1_800_000);
@@ -92,4 +97,18 @@ await t.test('trivet recipe check-devices names the lines with which the recipe 
   const advice = stdout.split('Add to the recipe:')[1]?.trim() ?? '';
   t.equal(advice, 'kernel: { backports: true, modules: [qla2xxx] }');
   t.equal(check(advice).status, 0);
+});
+
+await t.test('a named driver keeps its firmware, also if the slot has room for no other', async (t) => {
+  const directory = t.testdir({ 'pc.yaml': 'extends: usb-x86_64\nkernel: { modules: [bnx2] }\n' });
+  const plan = planImage(await readRecipe(`${directory}/pc.yaml`), '1');
+  const options = { plan, cache: openCache(), offline: false, lockFile: null, warn: () => {} };
+  const inputs = await provideInputs(options);
+  const tools = { tree: inputs.toolTree, sourceDateEpoch: plan.sourceDateEpoch };
+  const drivers = await provideDrivers({ ...options, ...inputs, tools } as unknown as BuildContext);
+  const root = { dataBytes: 2 * plan.slotBytes };
+  const { firmware, lackingDrivers } = await drivers.fitRoot(async (kept) => ({ ...kept, root }));
+  t.ok(lackingDrivers.includes('r8169'), 'a machine that uses another card refuses the update');
+  t.match(Object.keys(firmware).join(), 'firmware/bnx2/');
+  t.notMatch(Object.keys(firmware).join(), 'firmware/rtl_nic/rtl8168');
 });

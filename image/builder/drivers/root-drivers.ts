@@ -1,4 +1,7 @@
-/** Provides the modules and the firmware of the root file system, as far as the slot has room for them. */
+/**
+ * Provides the modules of the root file system, as far as the slot has room for them. A module never ships
+ * without its firmware, because a machine could not tell from the update that its card would stop working.
+ */
 import { existsSync, statSync } from 'node:fs';
 import path from 'node:path';
 import type { BuildContext } from '../context.ts';
@@ -16,8 +19,6 @@ export type RootDrivers = Pick<BaseOptions, 'modules' | 'firmware' | 'loadedAtBo
 
 export type Drivers = Awaited<ReturnType<typeof provideDrivers>>;
 
-type Part = DriverClass | 'firmware';
-
 export async function provideDrivers(context: BuildContext) {
   const { plan, cache, tools, packageTree, extraTree } = context;
   const index = await readModuleIndex(cache, tools, packageTree);
@@ -27,40 +28,39 @@ export async function provideDrivers(context: BuildContext) {
   const { needed, withoutDevices } = describeExternal(external, index);
   const list = await readModuleList(plan, [...plan.extraModules, ...needed]);
   const choice = chooseDrivers(plan, index, list, [...new Set([...plan.recipeModules, ...withoutDevices])]);
-  const namesOf = (parts: readonly Part[]): readonly string[] => [
+  const namesOf = (parts: readonly DriverClass[]): readonly string[] => [
     ...choice.names,
-    ...parts.flatMap((part) => (part === 'firmware' ? [] : choice.classes[part])),
+    ...parts.flatMap((part) => choice.classes[part]),
   ];
   const modules = await selectModules(cache, tools, packageTree, namesOf(driverClassNames), external);
-  const firmwareOf = async (parts: readonly Part[]): Promise<Record<string, string>> => {
-    if (!parts.includes('firmware') || plan.firmwarePackages.length === 0) return {};
+  const firmwareOf = async (parts: readonly DriverClass[]): Promise<Record<string, string>> => {
+    if (plan.firmwarePackages.length === 0) return {};
     const found = Object.entries(await findFirmware(filesOf(modules, namesOf(parts)), [packageTree]));
     // The recipe's own packages are in the root as a whole.
     return Object.fromEntries(
       found.filter(([file]) => !extraTree || !existsSync(path.join(extraTree, file))),
     );
   };
-  const bytesOf = async (parts: readonly Part[]): Promise<number> =>
+  const bytesOf = async (parts: readonly DriverClass[]): Promise<number> =>
     [...filesOf(modules, namesOf(parts)), ...Object.values(await firmwareOf(parts))].reduce(
       (sum, file) => sum + statSync(file).size,
       0,
     );
 
-  const leftOutOf = (kept: readonly Part[]): readonly string[] => {
+  const leftOutOf = (kept: readonly DriverClass[]): readonly string[] => {
     const present = new Set(filesOf(modules, namesOf(kept)));
     const absent = filesOf(modules, namesOf(driverClassNames)).filter((file) => !present.has(file));
     // The kernel lists a loaded module with underscores.
     return absent.map(moduleName).sort();
   };
 
-  const withFirmware = await bytesOf(['firmware']);
-  const sizes: { name: Part; maxBytes: number }[] = [];
+  const withoutClasses = await bytesOf([]);
+  const sizes: { name: DriverClass; maxBytes: number }[] = [];
   for (const name of driverClassNames)
-    sizes.push({ name, maxBytes: (await bytesOf([name, 'firmware'])) - withFirmware });
-  sizes.push({ name: 'firmware', maxBytes: withFirmware - (await bytesOf([])) });
+    sizes.push({ name, maxBytes: (await bytesOf([name])) - withoutClasses });
   const additions = new Additions(sizes, (leftOut) =>
     context.warn(
-      `the slot is too small for all drivers, so these are left out: ${leftOut.join(', ')}. Machines that use them refuse the update: make room, or name their modules in kernel.modules and their firmware in packages (docs/hardware.md)`,
+      `the slot is too small for all drivers, so these are left out: ${leftOut.join(', ')}. Machines that use them refuse the update: make room, or name their modules in kernel.modules (docs/hardware.md)`,
     ),
   );
   return {
@@ -74,8 +74,7 @@ export async function provideDrivers(context: BuildContext) {
           lackingDrivers: leftOutOf(kept),
           ...(await make({
             modules: await selectModules(cache, tools, packageTree, namesOf(kept), external),
-            // Firmware is left out last, so every class has its firmware.
-            firmware: await firmwareOf(kept.length > 0 ? [...kept, 'firmware'] : []),
+            firmware: await firmwareOf(kept),
             loadedAtBoot: choice.loadedAtBoot,
           })),
         }),
