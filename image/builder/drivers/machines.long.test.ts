@@ -1,6 +1,6 @@
 /**
  * Resolves the devices of real machines against Debian's current kernels. With TRIVET_REWRITE=1, also writes
- * the tables of docs/hardware.md.
+ * the tables of docs/hardware.md and machines.md.
  */
 import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -36,10 +36,12 @@ await t.test('every machine has its drivers and firmware, as the manual says', a
       `${profile.name} has a network card`,
     );
   }
-  const file = new URL('../../../docs/hardware.md', import.meta.url);
-  const page = withTables(readFileSync(file, 'utf8'), results);
-  if (process.env.TRIVET_REWRITE === '1') writeFileSync(file, page);
-  t.equal(readFileSync(file, 'utf8'), page, 'docs/hardware.md is current');
+  for (const name of ['../../../docs/hardware.md', 'machines.md']) {
+    const file = new URL(name, import.meta.url);
+    const page = withTables(readFileSync(file, 'utf8'), results);
+    if (process.env.TRIVET_REWRITE === '1') writeFileSync(file, page);
+    t.equal(readFileSync(file, 'utf8'), page, `${name} is current`);
+  }
 });
 
 const [rootList, initrdList] = ['modules.txt', 'initrd/modules.txt'].map(

@@ -81,7 +81,7 @@ function devicesOfTree(packageTree: string, name: string): readonly (readonly [D
   );
 }
 
-/** Replaces the two generated tables of the page. */
+/** Replaces the generated tables that the page has. */
 export function withTables(page: string, results: ReadonlyMap<Profile, readonly Verdict[]>): string {
   const list = (names: readonly string[]): string => [...new Set(names)].sort().join(', ');
   const rows = [...results].map(([{ name, source, recipe, backports, inferred }, verdicts]) => {
