@@ -22,6 +22,7 @@ import {
 } from '../../kubernetes/apiserver/handlers/served-kind.ts';
 import { shapeOf } from '../../kubernetes/apiserver/managed-fields/shape.ts';
 import type { Resource } from '../../kubernetes/apiserver/resources/resource.ts';
+import { masterUser } from '../../kubernetes/client/open-context.ts';
 import { withAnnotations } from '../../kubernetes/controllers/volumes/local-state.ts';
 import { admitAddresses } from '../../kubernetes/network/services/admit-addresses.ts';
 import { readStored } from '../core/stored-reads.ts';
@@ -56,7 +57,7 @@ export function openApiAdmission(options: ApiAdmissionOptions) {
       limitedRoles({ ...options, reads, markShared: (name) => markShared(kinds, name) }),
       paramAccess({ reads, kinds, authorizer }),
       admitAddresses(reads, { ...options, pool: options.addressPool ?? (() => []) }),
-      admitHosts(reads),
+      admitHosts(reads, masterUser.name),
     ],
     quotas: quotaStore(kinds),
     findParams: findParams(kinds),

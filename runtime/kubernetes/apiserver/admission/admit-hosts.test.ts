@@ -11,6 +11,7 @@ const { validate } = admitHosts(
     'namespaces blog': assigning('blog.shop.example.net'),
     'namespaces d': {},
   }),
+  'site',
 );
 const answer = (spec: object, more: Partial<Asked> = {}) =>
   refusal(validate!(ask('ingresses.networking.k8s.io', { spec }, more)));

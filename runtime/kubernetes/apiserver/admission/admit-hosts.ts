@@ -3,17 +3,17 @@
  * The ingress merges the routes of a host, so any other author could take or open one of its paths.
  */
 import { isSet, listAt, stringAt, stringsAt } from '../../api/objects/read-path.ts';
-import { masterUser } from '../../client/open-context.ts';
 import { type Asked, isOf, type Plugin, refuse } from './plugin.ts';
 import type { Reads } from './reads.ts';
 
 /** An annotation of namespaces, which their own users cannot change. */
 const annotation = 'trivet/assigned-hosts';
 
-export function admitHosts(reads: Reads): Plugin {
+/** @param exemptUser applies the site's own manifests, which may use every host. */
+export function admitHosts(reads: Reads, exemptUser: string): Plugin {
   return {
     validate: async (asked) => {
-      if (asked.user.name === masterUser.name) return;
+      if (asked.user.name === exemptUser) return;
       const before = hostsOf(asked, asked.old);
       const added = hostsOf(asked, asked.object).filter((host) => !before.includes(host));
       if (added.length === 0) return;

@@ -1,7 +1,7 @@
 /**
  * Keeps people with a limited role from taking over a machine. They are held to the Pod Security level
- * `baseline`, and get no `externalIPs` and no certificates, unless the owner has decided otherwise. The limits
- * follow the caller instead of the namespace, so that the owner's own workloads keep their privileges.
+ * `baseline`, and get no `externalIPs` and no certificates, unless the owner has decided otherwise. The
+ * limits follow the caller instead of the namespace, so that the owner's own workloads keep their privileges.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
