@@ -110,7 +110,7 @@ await t.test('a named driver keeps its firmware, also if the slot has room for n
   const drivers = await provideDrivers({ ...options, ...inputs, tools } as unknown as BuildContext);
   const root = { dataBytes: 2 * plan.slotBytes };
   const { firmware, lackingDrivers } = await drivers.fitRoot(async (kept) => ({ ...kept, root }));
-  t.ok(lackingDrivers.includes('r8169'), 'a machine that uses another card refuses the update');
+  t.ok(lackingDrivers.includes('dwmac_intel'), 'a machine that uses another card refuses the update');
   t.match(Object.keys(firmware).join(), 'firmware/bnx2/');
-  t.notMatch(Object.keys(firmware).join(), 'firmware/rtl_nic/rtl8168');
+  t.match(Object.keys(firmware).join(), 'firmware/rtl_nic/', 'so does a driver that every image has');
 });

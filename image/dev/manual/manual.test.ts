@@ -67,7 +67,6 @@ t.test('an option without a command is one of trivet, or of a listed program', a
       '--node-monitor-grace-period',
       '--seccomp-default',
     ],
-    node: ['--env-file', '--import', '--require'],
     qm: ['--bios', '--cicustom', '--efidisk0', '--ide2', '--ipconfig0'],
   };
   t.strictSame(findForeignOptions(forUsers), Object.values(others).flat().sort());
