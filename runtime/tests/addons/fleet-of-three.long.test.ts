@@ -50,7 +50,9 @@ t.test('a fleet of two sites', { skip: withNodes.skip || withSeaweed.skip, timeo
   await step('both sites report', async (t) => {
     for (const [name, site] of Object.entries({ oslo, rome })) {
       await site.kubectl(['apply', '-f', at(`site-${name}/${name}/site-key.yaml`)]);
-      t.match(await onSite(site, 'enable fleet --set intervalSeconds=10'), /^0 fleet +running/);
+      t.match(await onSite(site, 'enable fleet --set intervalSeconds=10'), /^0 fleet /);
+      // A blank site first looks for its backups.
+      await until('the addon runs', async () => /fleet +running/.test(await onSite(site, 'addons')), 90);
     }
     t.comment(await untilPrints('fleet status', /2 healthy/));
   });
