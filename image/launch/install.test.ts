@@ -58,6 +58,13 @@ t.test(title, longOnly, async (t) => {
   );
 });
 
+t.test('package.json names each peer that a dependency needs, because npm bundles no others', async (t) => {
+  const { packages } = JSON.parse(readFileSync(path.join(checkout, 'package-lock.json'), 'utf8'));
+  const locked = Object.entries<{ peer?: boolean; dev?: boolean }>(packages);
+  const peers = locked.flatMap(([folder, { peer, dev }]) => (peer && !dev ? folder : []));
+  t.strictSame(peers, []);
+});
+
 t.test('trivet in a fresh clone says what to run first', async (t) => {
   // The command searches for its Node in all directories above, so the clone must be outside of the checkout.
   const clone = mkdtempSync(path.join(tmpdir(), 'trivet-clone-'));

@@ -43,6 +43,7 @@ for (const npm of ['npm@12', 'npm@11'])
 
     const { name } = hostArchitecture;
     for (const way of ['package', 'git']) {
+      type(`XDG_CONFIG_HOME=$PWD/config ${way}/bin/trivet recipe new ${way}-shop`);
       type(`${way}/bin/trivet binary --arch ${name} --out ${way}/out`);
       t.match(type(`${way}/out/trivet-${name} --version`), `trivet ${version}`, way);
     }
