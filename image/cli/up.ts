@@ -63,7 +63,8 @@ export interface UpReport {
 /** With `--json` the default is 0, because scripts expect a return once the manifests are applied. */
 const defaultWaitSeconds = 60;
 
-const ofEveryImage = 'the image’s kernel modules and machine-wide sysctls (such as vm.max_map_count)';
+const ofEveryImage =
+  'the replication of volumes, the image’s kernel modules and machine-wide sysctls (such as vm.max_map_count)';
 
 export async function upCommand(input: Input): Promise<void> {
   const [nodes, limitSeconds] = [input.countIfGiven('nodes', 1), input.count('timeout', 1)];

@@ -52,7 +52,16 @@ export class LocalNetwork {
 
   /** Lets nodes and pods reach whatever this machine reaches, except for its loopback addresses. */
   async openWayOut(): Promise<SupervisedProgram> {
-    await runScript(this.host, 'ip tuntap add uplink mode tap && ip link set uplink master switch up');
+    const steps = [
+      'ip tuntap add uplink mode tap',
+      'ip link set uplink master switch',
+      // slirp4netns would send the frames for a node that is off to that address on this machine's network.
+      '/usr/bin/ip link set uplink type bridge_slave flood off',
+      // So the switch must not forget the gateway. The unit is a hundredth of a second.
+      '/usr/bin/ip link set switch type bridge ageing_time 100000000',
+      'ip link set uplink up',
+    ];
+    await runScript(this.host, steps.join(' && '));
     const [loader, ...slirp] = this.#commandOf('slirp4netns');
     // Descriptor 3 closes when this process ends, and slirp4netns then ends too.
     const words = [

@@ -1,5 +1,5 @@
 /**
- * Commands at a forwarded port must not dial the nodes' inner addresses. The workstation is a network
+ * The nodes' inner addresses must not be dialled on the computer's own network. The workstation is a network
  * namespace without a way out, whose kernel counts each attempt to reach another address than loopback.
  */
 import { spawn } from 'node:child_process';
@@ -7,6 +7,8 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import t from 'tap';
 import { runtimeCommand } from '../../../runtime/testing/commands.ts';
+import { until } from '../../../runtime/testing/until.ts';
+import { addresses } from './cluster-plan.ts';
 import { withNodes } from './testing/up-cluster.ts';
 import { openWorkstation } from './testing/workstation.ts';
 
@@ -55,4 +57,21 @@ t.test('commands at a forwarded port use only forwarded ports', withNodes, async
   });
   t.match((await other.run(['kubeconfig', '--keys', keys])).err, /names only node-1/);
   t.equal(countAttempts() - before, 0, 'no command has dialled another address');
+});
+
+t.test('packets for a node that is off do not reach the computer’s network', withNodes, async (t) => {
+  // A stranger on that network has the address of node-2.
+  const address = addresses.ofNode(1);
+  const stranger = `require('net').createServer(() => console.log('connected')).listen(7443, '${address}', console.log)`;
+  const script = `ip link set lo up && ip address add ${address} dev lo && exec "$0" -e "$1"`;
+  const holder = spawn('unshare', ['--net', 'sh', '-c', script, process.execPath, stranger]);
+  t.teardown(() => void holder.kill());
+  await once(holder.stdout, 'data');
+  let said = '';
+  holder.stdout.on('data', (text) => (said += text));
+  const { up, trivet } = openWorkstation(t, { prefix: ['nsenter', `--net=/proc/${holder.pid}/ns/net`] });
+  await up('--nodes', '3', '--name', `leak${process.pid}`);
+  t.match(await trivet('machines', 'off', 'node-2'), { code: 0 });
+  await until('the others miss it', async () => /node-2 offline/.test((await trivet('status')).out), 60);
+  t.equal(said, '');
 });
