@@ -3,8 +3,7 @@
  * stepped while they run, and while some or all of them are off. This machine's clock stays as it is.
  */
 import { X509Certificate } from 'node:crypto';
-import { mkdtempDisposableSync, readFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import t, { type Test } from 'tap';
@@ -24,9 +23,7 @@ const timeout = 1_800_000;
 t.setTimeout(timeout);
 
 t.test('a site lives for decades', { timeout }, async (t) => {
-  // The directory gets sockets, whose paths may have only 107 bytes.
-  const { path: directory, remove } = mkdtempDisposableSync(path.join(tmpdir(), 'trivet-'));
-  t.teardown(remove);
+  const directory = t.testdir({});
   const founder = unpackReleasedProgram(t, releasedCommits['0.3.0'], directory);
   const previous = unpackReleasedProgram(t, previousCommit, directory);
   if (founder === null || previous === null) return;

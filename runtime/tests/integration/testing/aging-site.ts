@@ -1,7 +1,8 @@
 /** Three agents with addons, a CronJob and an Ingress, whose clocks follow a `Calendar`. */
 import { once } from 'node:events';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import net from 'node:net';
+import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { Test } from 'tap';
 import { openCache } from '../../../../image/base/cache/cache.ts';
@@ -33,7 +34,10 @@ const objects = [
 ];
 
 /** Stands in for the helper, through which each machine with images writes its firewall. */
-async function acceptRules(t: Test, directory: string): Promise<string> {
+async function acceptRules(t: Test): Promise<string> {
+  // The path of a socket may have only 107 bytes, so it is not in the test's directory.
+  const { path: directory, remove } = mkdtempDisposableSync(path.join(tmpdir(), 'trivet-'));
+  t.teardown(remove);
   const socket = path.join(directory, 'helper');
   const answer = { ok: true, text: `${forwardingTable} 1\n` };
   const server = net.createServer((connection) => {
@@ -50,7 +54,7 @@ export async function foundSite(t: Test, founder: string, previous: string) {
   const calendar = openCalendar(t);
   const { home, publicKey } = makePerson(t, 'ada');
   const images = await provideAddonImages(openCache());
-  const helper = await acceptRules(t, home);
+  const helper = await acceptRules(t);
   const free = await freePorts(9);
   const portsOf = (index: number) => {
     const [metrics = 0, dashboard = 0, registry = 0] = free.slice(3 * index);
